@@ -41,13 +41,13 @@ public sealed partial class DaprDynamoClient
     /// <returns>This client.</returns>
     internal DaprDynamoClient ExtendLimits()
     {
-        _keyConnection.ExtendsLimits = true;
+        _keyConnection.Sender.ExtendsLimits = true;
         return this;
     }
 
     private BatchSender CreateSender(KeyBatch batch) => new(_keyConnection, Json, _time)
     {
         RetriesRejectedOperations = batch.RetriesRejectedOperations,
-        Limit = batch.Limit,
+        Deadline = batch.Deadline,
     };
 }

@@ -1,5 +1,4 @@
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 

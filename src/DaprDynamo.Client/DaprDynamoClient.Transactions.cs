@@ -31,7 +31,7 @@ public sealed partial class DaprDynamoClient
         ArgumentNullException.ThrowIfNull(transaction);
         var sender = new TransactionSender(_keyConnection, Json, _time)
         {
-            Limit = transaction.Limit,
+            Deadline = transaction.Deadline,
             IdempotencyKey = transaction.IdempotencyKey,
         };
         var operations = transaction.BatchOperations;

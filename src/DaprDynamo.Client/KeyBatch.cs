@@ -1,6 +1,5 @@
 using System.Text.Json;
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Client.Routing;
 
 namespace DaprDynamo.Client;
 
@@ -25,8 +24,8 @@ public sealed partial class KeyBatch
     /// </summary>
     internal bool RetriesRejectedOperations { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.Limit"/>
-    internal WriteLimit? Limit { get; init; }
+    /// <inheritdoc cref="KeyRequest.Deadline"/>
+    internal DateTimeOffset? Deadline { get; init; }
 
     /// <summary>Adds a read. See <see cref="DaprDynamoClient.GetAsync{T}(string, ReadConsistency, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.Versioning;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
@@ -125,6 +126,7 @@ public static class StateStoreHost
         services.AddSingleton<ClusterConnector>();
         services.AddSingleton(static provider => new ComponentsFile(provider.GetRequiredService<ComponentSocket>().Folder));
         services.AddSingleton(static _ => new AbandonedWrites(TimeProvider.System));
+        services.AddSingleton<WriteSettlement>();
         services.AddSingleton<ComponentRegistry>();
         services.AddHostedService(static provider => provider.GetRequiredService<ComponentRegistry>());
         services.AddSingleton<RecentMetadata>();

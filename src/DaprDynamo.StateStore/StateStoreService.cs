@@ -12,7 +12,7 @@ namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service that Dapr sidecars call for the component type <c>state.daprdynamo</c>.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned, LargeCallGate gate, RecentMetadata recent)
+internal sealed class StateStoreService(ComponentRegistry components, WriteSettlement settlement, LargeCallGate gate, RecentMetadata recent)
     : Protocol.StateStore.StateStoreBase
 {
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
@@ -81,7 +81,7 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
         {
             var writes = convert();
             await TransactionRunner.ThrowIfPackedAsync(client, writes, cancelled);
-            await abandoned.RunAsync(writes, deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), cancelled);
+            await settlement.RunAsync(writes, deadline, end => StateWriter.WriteAsync(client, writes, end, cancelled), cancelled);
         }
     }
 }

@@ -10,7 +10,8 @@ namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service for the transactions of Dapr's state API, actors, workflows and outbox.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class TransactionService(ComponentRegistry components, AbandonedWrites abandoned, LargeCallGate gate, RecentMetadata recent)
+internal sealed class TransactionService(
+    ComponentRegistry components, WriteSettlement settlement, LargeCallGate gate, RecentMetadata recent)
     : TransactionalStateStore.TransactionalStateStoreBase
 {
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
@@ -32,6 +33,6 @@ internal sealed class TransactionService(ComponentRegistry components, Abandoned
         async Task ExecuteAsync() => needsCleanup = await runner.ExecuteAsync(operations, cancelled);
 
         Task SendAsync(List<StateWrite> writes) =>
-            abandoned.RunAsync(writes, deadline, (limit, stop) => StateTransaction.ExecuteAsync(client, writes, limit, stop), cancelled);
+            settlement.RunAsync(writes, deadline, end => StateTransaction.ExecuteAsync(client, writes, end, cancelled), cancelled);
     }
 }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Batches;
@@ -27,8 +26,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <summary>Whether a read or linearizable write that a node rejects without effect is resent as a single request.</summary>
     internal bool RetriesRejectedOperations { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.Limit"/>
-    internal WriteLimit? Limit { get; init; }
+    /// <inheritdoc cref="KeyRequest.Deadline"/>
+    internal DateTimeOffset? Deadline { get; init; }
 
     private ValueWriter Values => new(json, store.Log);
 
@@ -38,7 +37,34 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 
     internal async Task SendAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken)
     {
-        var remaining = CreatePendingOperations(operations);
+        var all = CreatePendingOperations(operations);
+        try
+        {
+            await SendInRoundsAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            AbandonUnknownWrites(all);
+        }
+    }
+
+    /// <summary>
+    /// Makes later calls wait for the writes whose own outcome is unknown, although their batch got a response. This is done last, because
+    /// the batch's retries must not wait for the attempts that they repeat.
+    /// </summary>
+    private void AbandonUnknownWrites(List<PendingOperation> all)
+    {
+        var unknown = all.FindAll(static pending => pending.LimitOfUnknownAttempt is not null);
+        if (unknown.Count > 0)
+        {
+            var wait = unknown.Max(static pending => pending.LimitOfUnknownAttempt!.TimeUntilSettled);
+            var keys = unknown.ConvertAll(static pending => pending.Request.Key);
+            store.AbandonedWrites.Add(new(keys), Task.Delay(wait, store.AbandonedWrites.Time));
+        }
+    }
+
+    private async Task SendInRoundsAsync(List<PendingOperation> remaining, CancellationToken cancellationToken)
+    {
         var rejected = new List<PendingOperation>();
         var retries = 0;
         while (remaining.Count > 0)
@@ -109,6 +135,11 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             && (pending.FailureWithUnknownOutcome is not null || result.IsOutcomeUnknown);
         if (result.IsOmittedFromBatch)
         {
+            round.OperationsToResend.Add(pending);
+        }
+        else if (!isUnknown && result.ProblemType == ProblemTypes.TooLate && !pending.WasTooLate)
+        {
+            pending.WasTooLate = true;
             round.OperationsToResend.Add(pending);
         }
         else if (isUnknown && pending.Request is { IsLinearizableWrite: true, SkipsReceipt: false } && round.MayRetry)
@@ -200,7 +231,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     }
 
     private KeyRequest CreateRequest(BatchOperation operation) =>
-        Limit is null ? operation.CreateRequest(Values) : operation.CreateRequest(Values) with { Limit = Limit };
+        Deadline is null ? operation.CreateRequest(Values) : operation.CreateRequest(Values) with { Deadline = Deadline };
 
     private async Task<IReadOnlyList<KeyResponse>> SendChunkAsync(
         IReadOnlyList<PendingOperation> chunk, CancellationToken cancellationToken)
@@ -213,7 +244,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             IdempotencyKey = skipsReceipt ? null : _idempotencyKey,
             SkipsReceipt = skipsReceipt,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
-            Limit = Limit,
+            Deadline = Deadline,
+            WasTooLate = chunk.Any(static pending => pending.WasTooLate),
         };
         var isIdempotent = chunk.All(static pending => pending.Request.IsLinearizableWrite || pending.Request.Method == HttpMethod.Get);
         try
@@ -221,7 +253,13 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             using var response = isIdempotent
                 ? await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false)
                 : await store.SendAtMostOnceAsync(request, cancellationToken).ConfigureAwait(false);
-            return response.ReadBatchResults([.. chunk.Select(static pending => pending.Request)]);
+            var results = response.ReadBatchResults([.. chunk.Select(static pending => pending.Request)]);
+            foreach (var (pending, result) in chunk.Zip(results))
+            {
+                pending.RecordAttempt(result, response.Limit);
+            }
+
+            return results;
         }
         catch (DaprDynamoException failure)
         {

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Batches;
@@ -34,4 +36,23 @@ internal sealed class PendingOperation
 
     /// <summary>The failure of an earlier attempt that may have been applied; null if there was no such attempt.</summary>
     internal DaprDynamoException? FailureWithUnknownOutcome { get; set; }
+
+    /// <summary>Whether an attempt has missed its limit.</summary>
+    internal bool WasTooLate { get; set; }
+
+    /// <summary>The limit of the newest attempt that may still be applied; null if there is none.</summary>
+    internal WriteLimit? LimitOfUnknownAttempt { get; private set; }
+
+    /// <summary>Records the operation's result in a batch that was sent with a limit. A result also covers the earlier attempts.</summary>
+    internal void RecordAttempt(KeyResponse result, WriteLimit? limit)
+    {
+        if (result.IsOutcomeUnknown)
+        {
+            LimitOfUnknownAttempt = limit;
+        }
+        else if (result.Verdict.Kind == VerdictKind.Result)
+        {
+            LimitOfUnknownAttempt = null;
+        }
+    }
 }

@@ -43,9 +43,9 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     public string? BearerToken { get; set; }
 
     /// <summary>
-    /// The timeout of one request including all its attempts, in milliseconds, from 1 to 600,000. The default is 10,000. Keep this timeout
-    /// longer than the nodes' own request timeout. Otherwise, the client can time out before a node's error response arrives. A
-    /// transaction gets 4 ms more for each operation.
+    /// The timeout of one request including all its attempts and its wait in the client's queue, in milliseconds, from 1 to 600,000. The
+    /// default is 10,000. Keep this timeout longer than the nodes' own request timeout. Otherwise, the client can time out before a node's
+    /// error response arrives. A transaction gets 4 ms more for each operation.
     /// </summary>
     [Range(1, 600_000)]
     public int TimeoutMs { get; set; } = 10_000;

@@ -5,6 +5,7 @@ public enum OperationOutcome
 {
     /// <summary>
     /// The operation may have taken effect, in whole or in part, or may still take effect, even after a read that does not show it.
+    /// It cannot replace a value that this client writes later.
     /// </summary>
     Unknown,
 

@@ -19,12 +19,10 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     // not running fails well before its timeout.
     private const int MaxRoundsIfNoNodeReachable = 5;
 
-    private readonly ClusterGuard.Sender _sendBuffered = http.SendAsync;
+    /// <summary>Sends the attempts.</summary>
+    internal NodeSender Sender { get; } = new(http, options, cluster, time);
 
-    private readonly RequestCoalescer? _coalescer = options.CombineRequests ? RequestCoalescer.Of(cluster, time) : null;
-
-    private CoalescedBatchSender? _batchSender;
-    private LimitedWriteSender? _limitedWrites;
+    internal AbandonedWrites AbandonedWrites => cluster.AbandonedWrites;
 
     internal ClientLog Log => cluster.Log;
 
@@ -36,15 +34,6 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal StreamRouting StreamRouting => cluster.StreamRouting;
 
-    /// <summary>Adds headers to the message of each attempt, after requests have been coalesced; null to add none.</summary>
-    internal Action<HttpRequestMessage, KeyRequest>? AddHeaders { get; set; }
-
-    /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
-    internal bool ExtendsLimits { get; set; }
-
-    private CoalescedBatchSender BatchSender => _batchSender ??= new(
-        SendToNodeAsync, (node, lost) => CreateUnavailableException([node], lost, isReadOnly: false), cluster, time);
-
     /// <summary>Has all nodes probed in the background, if the client uses discovery.</summary>
     internal void SuspectAllNodes()
     {
@@ -53,10 +42,6 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             cluster.OnSlow(node);
         }
     }
-
-    /// <summary>Starts to learn the cluster time, without which <see cref="KeyRequest.Limit"/> cannot be sent.</summary>
-    internal void EnableWriteLimits() =>
-        _limitedWrites = new(SendMessageAsync, cluster.OnSlow, TimeSpan.FromMilliseconds(options.TimeoutMs), time);
 
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were
@@ -102,7 +87,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.TimeoutMs);
         var order = StreamRouting.OrderNodesForReconnect(cluster.Route(""));
-        var open = new FailoverRequest(order, RetrySafety.ReadOnly, OpenAsync);
+        var open = new FailoverRequest(order, RetrySafety.ReadOnly, attempt =>
+            SendResult.OfAsync(OpenAsync(attempt.Node, attempt.Cancelled), attempt.Node, attempt.Cancelled));
         var result = await cluster.Failover.SendAsync(open, deadline.Token, cancellationToken).ConfigureAwait(false);
         if (result.Response is not { } response)
         {
@@ -151,57 +137,85 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             KeyAddress.ThrowIfInvalidKey(request.Key, parameterName: "key");
         }
 
-        var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + request.ExtraTimeout;
-        using var deadline = new CancellationTokenSource(timeout, BlockingCall.TimersOf(TimeProvider.System));
-        using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
-        var startedAt = time.GetTimestamp();
-        request = request.Limit is null ? request : request with { StartedAt = startedAt };
-        using var member = _coalescer?.TryJoin(request, safety, BatchSender, deadline.Token);
-        var (result, unknownInBatch) = member is null ? default : await member.WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (result is not null)
+        var call = new KeyCall(request, safety, TimeSpan.FromMilliseconds(options.TimeoutMs) + request.ExtraTimeout, cluster, time);
+        using var deadline = new CancellationTokenSource(call.Timeout, BlockingCall.TimersOf(TimeProvider.System));
+
+        // End the call within the cancellation, because the caller may start its next one without awaiting this one.
+        using var link = cancellationToken.CanBeCanceled ? cancellationToken.UnsafeRegister(Cancel, (call, deadline)) : default;
+        KeyResponse? response = null;
+        try
         {
-            return result;
+            if (call.WhenEarlierCallsSettledAsync() is { IsCompleted: false } earlier)
+            {
+                await WaitForEarlierCallsAsync(earlier, deadline.Token, cancellationToken).ConfigureAwait(false);
+            }
+
+            response = await SendInRoundsAsync(call, deadline.Token, cancellationToken).ConfigureAwait(false);
+            response.Limit = call.Limit;
+            return response;
+        }
+        finally
+        {
+            call.End(hasResult: call.Limit is not null && response?.Verdict.Kind == VerdictKind.Result);
         }
 
-        if (unknownInBatch is not null && (safety == RetrySafety.NotIdempotent || deadline.IsCancellationRequested))
+        static void Cancel(object? state)
         {
-            throw unknownInBatch;
+            var (call, deadline) = ((KeyCall, CancellationTokenSource))state!;
+            call.End(hasResult: false);
+            deadline.Cancel();
+        }
+    }
+
+    private static async Task WaitForEarlierCallsAsync(Task earlier, CancellationToken deadline, CancellationToken cancellationToken)
+    {
+        await earlier.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (deadline.IsCancellationRequested)
+        {
+            throw new DaprDynamoUnavailableException(
+                "The write was not sent, because an earlier call of this client on the same key could still have overtaken it.")
+            {
+                WasNeverSent = true,
+            };
+        }
+    }
+
+    private async Task<KeyResponse> SendInRoundsAsync(KeyCall call, CancellationToken deadline, CancellationToken cancellationToken)
+    {
+        using var ticket = call.Pacing is null ? null : cluster.TransactionSlots.Request(call.Request.WrittenKeys);
+        if (ticket is not null)
+        {
+            await call.Pacing!.WaitForTurnAsync(ticket, cancellationToken).ConfigureAwait(false);
         }
 
-        // Do not start from the batch's failure, which another key may have caused. The request's own failures are more specific, and also
-        // report the unknown outcome.
+        // The first failure with an unknown outcome. Even if a later retry is rejected, that earlier attempt may have been applied.
         DaprDynamoException? unknown = null;
-        var mayHaveArrived = unknownInBatch is not null;
-        var pacing = request is { Batch.Atomic: true, IsReadOnly: false }
-            ? new TransactionPacing(timeout, cluster.Failover.NodeTimeout + request.ExtraTimeout, time)
-            : null;
-        using var ticket = pacing is null ? null : cluster.TransactionSlots.Request(request.WrittenKeys);
-        if (pacing is not null && ticket is not null)
-        {
-            await pacing.WaitForTurnAsync(ticket, cancellationToken).ConfigureAwait(false);
-        }
-
+        var mayHaveArrived = false;
         for (var rounds = 1; ; rounds++)
         {
-            if (request.Limit is { IsOver: true })
+            if (call.Limit is { IsOver: true })
             {
                 throw unknown ?? new DaprDynamoUnavailableException("The write did not succeed before the caller's deadline.")
                 {
-                    Outcome = unknownInBatch is null ? OperationOutcome.NotApplied : OperationOutcome.Unknown,
+                    Outcome = mayHaveArrived ? OperationOutcome.Unknown : OperationOutcome.NotApplied,
                 };
             }
 
-            var remaining = request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt));
-            var round = await TryEachNodeOnceAsync(remaining, safety, pacing, mayHaveArrived, deadline.Token, cancellationToken)
-                .ConfigureAwait(false);
+            var round = await TryEachNodeOnceAsync(call, mayHaveArrived, deadline, cancellationToken).ConfigureAwait(false);
             mayHaveArrived = round.MayHaveBeenDelivered;
+            if (round.IsQueueTimeout)
+            {
+                throw unknown ?? round.Failure!;
+            }
+
             if (round.Response is null)
             {
                 // Wait, because the retries could otherwise be used up before a fallback member has proved its cluster ID.
-                await cluster.FallBackAsync().WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await cluster.FallBackAsync().WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            if (ShouldStopRetrying(round, request, safety, rounds, isAfterUnknown: (unknown ?? unknownInBatch) is not null))
+            if (ShouldStopRetrying(round, call.Request, call.Safety, rounds, isAfterUnknown: unknown is not null))
             {
                 return round.Response ?? throw round.Failure!;
             }
@@ -209,21 +223,18 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             using (round.Response)
             {
                 var failure = round.Failure ?? round.Response!.ToException();
-
-                // Remember the first failure with an unknown outcome. Even if a later retry is rejected, that earlier attempt may have been
-                // applied.
                 unknown ??= round.Verdict.Outcome == OperationOutcome.Unknown ? failure : null;
-                var delay = round.Response?.RetryAfter ?? Backoff.DelayAfterAttempts(rounds);
-                var risksUnknownOutcome = unknown is null && pacing?.IsTooLateAfter(delay) == true;
-                var isInvalid = unknownInBatch is not null
-                    && round.Response is { ProblemType: not null, Status: HttpStatusCode.BadRequest or HttpStatusCode.Forbidden };
-                if (rounds == MaxFailoverRounds || risksUnknownOutcome || isInvalid || time.GetElapsedTime(startedAt) + delay >= timeout)
+
+                // A write that has missed its limit needs only a new one, unless that keeps happening.
+                var isFirstTooLate = rounds == 1 && failure.ProblemType == ProblemTypes.TooLate;
+                var delay = isFirstTooLate ? TimeSpan.Zero : round.Response?.RetryAfter ?? Backoff.DelayAfterAttempts(rounds);
+                var risksUnknownOutcome = unknown is null && call.Pacing?.IsTooLateAfter(delay) == true;
+                if (rounds == MaxFailoverRounds || risksUnknownOutcome || call.Elapsed + delay >= call.Timeout)
                 {
                     throw unknown ?? failure;
                 }
 
-                await Task.Delay(delay, BlockingCall.TimersOf(time), deadline.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(delay, BlockingCall.TimersOf(time), deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (deadline.IsCancellationRequested)
                 {
@@ -243,8 +254,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
         if (round.Response?.ProblemType == ProblemTypes.TooLate)
         {
-            // A retry gets a new limit, unless the application's own handler has added the header.
-            return request.Limit is null;
+            // A retry gets a new limit. A delete by prefix reports the keys that it has already deleted instead.
+            return round.Response.CountBeforeFailure > 0;
         }
 
         if (isAfterUnknown && safety == RetrySafety.Idempotent)
@@ -287,40 +298,42 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// Makes one pass over the nodes: sends the request to the best node, and fails over to the others, trying each at most once.
     /// </summary>
     private async Task<Round> TryEachNodeOnceAsync(
-        KeyRequest request,
-        RetrySafety safety,
-        TransactionPacing? pacing,
-        bool mayHaveArrived,
-        CancellationToken deadline,
-        CancellationToken cancellationToken)
+        KeyCall call, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
     {
+        var request = call.Request;
         var route = cluster.Route(request.Key);
         var order = request.SkipsDownNodes ? NodeHealth.WithoutDownNodes(route) : route;
-        var startedAt = time.GetTimestamp();
-        var send = new FailoverRequest(order, safety, (node, token) => SendToNodeAsync(CreateAttempt(), node, token))
+        call.Pacing?.CanFailOver = order.Count > 1;
+        var send = new FailoverRequest(order, call.Safety, attempt => Sender.SendAsync(call, attempt))
         {
             ExtraTimeout = request.ExtraTimeout,
             IsSingleKey = request.MultiKeyPathAndQuery is null,
-            Limit = request.Limit,
-            Pacing = pacing,
+            Pacing = call.Pacing,
         };
         var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
         var result = sent with { OtherAttemptMayHaveApplied = sent.OtherAttemptMayHaveApplied || mayHaveArrived };
         var isAnyUnknown = result.OtherAttemptMayHaveApplied || result.Verdict.Outcome == OperationOutcome.Unknown;
         if (result.Response is not { } response)
         {
-            return new Round(result.Verdict, Response: null, CreateUnavailableException(order, result, request.IsReadOnly), isAnyUnknown);
+            DaprDynamoException failure = result.IsQueueTimeout && !isAnyUnknown
+                ? CreateQueueTimeoutException()
+                : CreateUnavailableException(order, result, request.IsReadOnly);
+            return new Round(result.Verdict, Response: null, failure, isAnyUnknown) { IsQueueTimeout = result.IsQueueTimeout };
         }
 
         var answer = await KeyResponse
             .ReadAsync(response, request.Key, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
             .ConfigureAwait(false);
         return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
-
-        KeyRequest CreateAttempt() => pacing is null
-            ? request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt))
-            : request with { MaxWait = pacing.GetMaxWait(canFailOver: order.Count > 1) };
     }
+
+    private DaprDynamoOverloadedException CreateQueueTimeoutException() => new(
+        $"The request was not sent, because it waited too long behind this client's other requests. Its timeout is {options.TimeoutMs} ms.",
+        HttpStatusCode.ServiceUnavailable,
+        retryAfter: null)
+    {
+        ProblemType = ProblemTypes.Overloaded,
+    };
 
     private DaprDynamoUnavailableException CreateUnavailableException(IReadOnlyList<NodeAddress> order, SendResult result, bool isReadOnly)
     {
@@ -353,32 +366,14 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         };
     }
 
-    private Task<HttpResponseMessage> SendToNodeAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken) =>
-        _limitedWrites?.SendAsync(request, node, cancellationToken) ?? SendMessageAsync(request, node, cancellationToken);
-
-    private async Task<HttpResponseMessage> SendMessageAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
-    {
-        using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken, ExtendsLimits);
-        AddHeaders?.Invoke(message, request);
-        BlockingCall.Attach(message);
-        var sentAt = time.GetTimestamp();
-        try
-        {
-            return await cluster.SendAsync(node, message, _sendBuffered, cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException timeout) when (
-            !cancellationToken.IsCancellationRequested && http.Timeout > TimeSpan.Zero && time.GetElapsedTime(sentAt) >= http.Timeout * 0.9)
-        {
-            // Report HttpClient.Timeout as a lost response, because the request may have been sent. The original exception looks like a
-            // connect timeout, which would be classified as "never sent".
-            throw new HttpRequestException(HttpRequestError.ResponseEnded, timeout.Message, timeout);
-        }
-    }
-
     /// <summary>The result of one round, in which a request is sent at most once to each node.</summary>
     /// <param name="Verdict">The classification of all attempts of the round together.</param>
     /// <param name="Response">The response; null if there is none.</param>
     /// <param name="Failure">Why there is no response; null if there is one.</param>
     /// <param name="MayHaveBeenDelivered">Whether any attempt so far, in this round or an earlier one, has an unknown outcome.</param>
-    private readonly record struct Round(Verdict Verdict, KeyResponse? Response, DaprDynamoException? Failure, bool MayHaveBeenDelivered);
+    private readonly record struct Round(Verdict Verdict, KeyResponse? Response, DaprDynamoException? Failure, bool MayHaveBeenDelivered)
+    {
+        /// <inheritdoc cref="SendResult.QueueTimeout"/>
+        internal bool IsQueueTimeout { get; init; }
+    }
 }

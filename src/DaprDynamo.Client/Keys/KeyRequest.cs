@@ -79,23 +79,17 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>Whether the request must get no idempotency key, and so must not be sent again after an unknown outcome.</summary>
     internal bool SkipsReceipt { get; init; }
 
-    /// <summary>Limits how late the request's writes are proposed, which must all be linearizable; null for no limit.</summary>
-    internal WriteLimit? Limit { get; init; }
+    /// <summary>When the caller gives up, so that a write must not be applied later; null if only the timeout applies.</summary>
+    internal DateTimeOffset? Deadline { get; init; }
 
-    /// <summary>When the timeout of a request with a <see cref="Limit"/> started, as a <see cref="TimeProvider"/> timestamp.</summary>
-    internal long StartedAt { get; init; }
+    /// <summary>Whether the request repeats writes that have missed their limit, so that its own limit is the whole timeout.</summary>
+    internal bool WasTooLate { get; init; }
 
-    /// <summary>The value of <see cref="KeyApi.NotAfterHeader"/> in one attempt; null to omit the header.</summary>
-    internal long? NotAfterMs { get; init; }
+    /// <summary>The prefix of the keys that the request deletes; null unless it deletes a range.</summary>
+    internal string? DeletedPrefix { get; init; }
 
-    /// <summary>The value of <see cref="KeyApi.MaxWaitHeader"/> in one attempt; null to omit the header.</summary>
-    internal TimeSpan? MaxWait { get; init; }
-
-    /// <summary>Whether the response should contain <see cref="KeyApi.ClusterTimeHeader"/>.</summary>
-    internal bool AsksForClusterTime { get; init; }
-
-    /// <summary>The requests that a coalesced batch combines; null for any other request.</summary>
-    internal IReadOnlyList<KeyRequest>? CoalescedRequests { get; init; }
+    /// <summary>Whether the request renews or releases a lock. With its ETag, it cannot affect a later value.</summary>
+    internal bool IsForHeldLock { get; init; }
 
     /// <summary>
     /// The error types (see <see cref="ProblemTypes"/>) that the caller handles itself. A response with one of these errors is returned
@@ -113,6 +107,29 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// Whether the request cannot change anything. False for a read with a TTL, because such a read extends the key's expiry.
     /// </summary>
     internal bool IsReadOnly => IsReadOnlyDespiteMethod || (Method == HttpMethod.Get && TimeToLive is null);
+
+    /// <summary>Whether the request is a read that extends its key's expiry.</summary>
+    internal bool IsRenewal => Method == HttpMethod.Get && TimeToLive is not null;
+
+    /// <summary>Whether the request is a renewal or contains one. The store does not deduplicate those.</summary>
+    internal bool HasRenewals => IsRenewal || (Batch is { Atomic: not true } && Batch.Operations.Any(IsRenewalInBatch));
+
+    /// <summary>The keys that a request can change, unless it <see cref="IsReadOnly"/>.</summary>
+    internal WriteScope Scope => this switch
+    {
+        { DeletedPrefix: { } prefix } => new([], prefix),
+        { Batch.Operations: var operations } => new([.. operations.Select(ChangedKeyOf).OfType<string>()]),
+        _ => new([Key], OnlyRenews: IsRenewal),
+    };
+
+    /// <summary>Whether the request is a transaction, or consists of linearizable writes.</summary>
+    internal bool HasOnlyLinearizableWrites => Batch is null ? IsLinearizableWrite : Batch.Atomic is true || Batch.Operations.All(
+        static each => each is { Get: null } and not { IfMatch: null, IfNoneMatch: null, Overwrite: null, Patch: null });
+
+    /// <summary>How much later than that of a single write the limit of an attempt is, because a node works through many keys.</summary>
+    internal TimeSpan ExtraLimit => DeletedPrefix is null
+        ? TimeSpan.FromMilliseconds(KeyApi.TransactionTimeoutMsPerOperation * (Batch?.Operations.Count ?? 0))
+        : AbandonedWrites.DefaultAttemptTime;
 
     /// <summary>Whether this is a conditional write, an overwrite or a patch. The store deduplicates retries of these only.</summary>
     internal bool IsLinearizableWrite =>
@@ -233,7 +250,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>Creates the HTTP message for one attempt.</summary>
     /// <param name="store">The address of the node or the portal.</param>
     /// <param name="bearerToken">The token to send; null to send none.</param>
-    /// <param name="extendsLimits">See <see cref="KeyConnection.ExtendsLimits"/>.</param>
+    /// <param name="extendsLimits">See <see cref="NodeSender.ExtendsLimits"/>.</param>
     internal HttpRequestMessage ToHttpRequestMessage(Uri store, string? bearerToken, bool extendsLimits)
     {
         var message =
@@ -254,21 +271,6 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             message.Headers.Add(KeyApi.IdempotencyKeyHeader, IdempotencyKey);
         }
 
-        if (NotAfterMs is { } notAfterMs)
-        {
-            message.Headers.TryAddWithoutValidation(KeyApi.NotAfterHeader, notAfterMs.ToString(CultureInfo.InvariantCulture));
-        }
-
-        if (MaxWait is { TotalMilliseconds: var waitMs })
-        {
-            message.Headers.TryAddWithoutValidation(KeyApi.MaxWaitHeader, ((int)waitMs).ToString(CultureInfo.InvariantCulture));
-        }
-
-        if (AsksForClusterTime)
-        {
-            message.Headers.TryAddWithoutValidation(KeyApi.ClusterTimeHeader, KeyApi.ClusterTimeQuery);
-        }
-
         // A write of siblings copies a key, so every client accepts all values that a key can hold.
         if ((extendsLimits || Siblings is not null) && MayExceedDefaultLimits(message.Content))
         {
@@ -285,6 +287,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     // retry a chunked body, and silently truncates a long one.
     private static ByteArrayContent JsonContent(byte[] json, string mediaType = "application/json") =>
         new(json) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } };
+
+    private static bool IsRenewalInBatch(BatchOperationRequest operation) => operation is { Get: not null, TimeToLive: not null };
+
+    private static string? ChangedKeyOf(BatchOperationRequest operation) =>
+        IsRenewalInBatch(operation) ? operation.Get : operation.Put ?? operation.Create ?? operation.Delete ?? operation.Patch;
 
     private static bool IsLarge(RawJson value) => value.Utf8.Length > KeyApi.MaxValueSizeBytes;
 

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Client.Http;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
@@ -73,7 +74,11 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>Whether the store has ignored the <c>ttl</c> of a read, because the client has only read permission.</summary>
     internal bool IsRenewalSkipped => response.Headers.Contains(KeyApi.RenewalSkippedHeader);
 
-    internal bool IsBadRequest => IsProblem(HttpStatusCode.BadRequest, ProblemTypes.BadRequest);
+    /// <summary>The node that has executed the request; null if the response does not name it.</summary>
+    internal string? Coordinator { get; private init; }
+
+    /// <summary>The limit of the request's attempts; null if it cannot affect a later value.</summary>
+    internal WriteLimit? Limit { get; set; }
 
     /// <summary>
     /// Whether this response says "not applied" while another attempt of the same write has an unknown outcome. The write may then have
@@ -81,14 +86,17 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// </summary>
     private bool IsRejectionAfterUnknownOutcome => followsUnknownAttempt && Verdict.IsRejection;
 
-    private string? Coordinator { get; init; }
-
     private string Key { get; init; } = "";
 
     /// <summary>Parses a response whose body is already buffered. Errors in reading its values name <paramref name="key"/>.</summary>
     internal static async ValueTask<KeyResponse> ReadAsync(
         HttpResponseMessage response, string key, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)
     {
+        if (response is OperationResponseMessage operation)
+        {
+            return Of(operation, key, isReadOnly, followsUnknownAttempt);
+        }
+
         var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
         var error = response.IsSuccessStatusCode ? null : ErrorBody.Parse(body);
         var coordinator = response.Headers.TryGetValues(KeyApi.CoordinatorHeader, out var values) ? values.FirstOrDefault() : null;
@@ -105,9 +113,23 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <exception cref="DaprDynamoException">The batch failed as a whole.</exception>
     internal IReadOnlyList<KeyResponse> ReadBatchResults(IReadOnlyList<KeyRequest> operations)
     {
-        var results = ReadBody(ApiJson.Context.KeyBatchResponse).Results;
-        return results.Count == operations.Count ? [.. results.Zip(operations, ToBatchOperationResult)] : throw ToException();
+        var results = TryReadOperationResults(operations.Count) ?? throw ToException();
+        return [.. results.Zip(operations, ToBatchOperationResult)];
     }
+
+    /// <returns>Null unless the response is that of an executed batch with this many operations.</returns>
+    internal IReadOnlyList<BatchOperationResponse>? TryReadOperationResults(int count)
+    {
+        var results = Status == HttpStatusCode.OK ? ResponseJson.ReadOrNull(body, ApiJson.Context.KeyBatchResponse)?.Results : null;
+        return results?.Count == count ? results : null;
+    }
+
+    /// <summary>Copies the response, for one of several callers that shared the request.</summary>
+    internal HttpResponseMessage CopyMessage() => new(Status)
+    {
+        Content = new ByteArrayContent(body) { Headers = { ContentType = response.Content.Headers.ContentType } },
+        Headers = { RetryAfter = response.Headers.RetryAfter },
+    };
 
     /// <summary>Returns the key's values without deserializing them.</summary>
     /// <exception cref="DaprDynamoException">The body has no list of values.</exception>
@@ -159,6 +181,11 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     internal DaprDynamoException ToException()
     {
         var failure = ExceptionFactory.From(response, error ?? ErrorBody.Parse(body));
+        if (response is OperationResponseMessage { TraceId: { } traceId })
+        {
+            failure.SetTraceId(traceId);
+        }
+
         if (isReadOnly)
         {
             failure.SetOutcome(OperationOutcome.NotApplied);
@@ -197,6 +224,14 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <inheritdoc/>
     public void Dispose() => response.Dispose();
 
+    private static KeyResponse Of(OperationResponseMessage operation, string key, bool isReadOnly, bool followsUnknownAttempt) =>
+        new(operation, body: [], operation.Error, isReadOnly, followsUnknownAttempt)
+        {
+            _state = operation.Result,
+            Key = key,
+            Coordinator = operation.Coordinator,
+        };
+
     private static IReadOnlyList<T> Deserialize<T>(string key, IReadOnlyList<RawJson> values, JsonSerializerOptions json) =>
         values is [var only]
             ? [ValueJson.Deserialize<T>(key, only, json)]
@@ -225,12 +260,7 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     }
 
     private KeyResponse ToBatchOperationResult(BatchOperationResponse result, KeyRequest operation) =>
-        new(new((HttpStatusCode)result.Status), body: [], ErrorBody.Of(result), operation.IsReadOnly, followsUnknownAttempt)
-        {
-            _state = result,
-            Key = operation.Key,
-            Coordinator = Coordinator,
-        };
+        Of(new(result) { Coordinator = Coordinator }, operation.Key, operation.IsReadOnly, followsUnknownAttempt);
 
     private Versioned<T> ToVersioned<T>(IReadOnlyList<T> values, KeyStateResponse? state, string? etag)
     {

@@ -87,7 +87,8 @@ internal sealed class PrefixOperations(KeyConnection store)
                 (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
             try
             {
-                using var response = await send(request with { IsReadOnlyDespiteMethod = isDryRun }).ConfigureAwait(false);
+                using var response = await send(request with { IsReadOnlyDespiteMethod = isDryRun, DeletedPrefix = range.Prefix })
+                    .ConfigureAwait(false);
                 var page = response.ReadBody(ApiJson.Context.PrefixDeleteResponse);
                 count += page.Count;
                 next = page.Next;

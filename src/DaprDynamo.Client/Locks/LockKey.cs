@@ -65,7 +65,12 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <returns>The new period in which the holder may rely on the lock; null if the lock is lost.</returns>
     internal async Task<LeaseTerm?> RenewAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
     {
-        var renew = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null) with { IfMatch = tag, TimeToLive = TimeToLive.Of(ttl) };
+        var renew = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null) with
+        {
+            IfMatch = tag,
+            TimeToLive = TimeToLive.Of(ttl),
+            IsForHeldLock = true,
+        };
         var term = StartLeaseTerm();
         using var response = await SendAsync(renew, cancellationToken).ConfigureAwait(false);
         if (response.IsNotFound || response.Status == HttpStatusCode.PreconditionFailed)
@@ -82,7 +87,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <summary>Deletes the key if it still has this ETag.</summary>
     internal async Task ReleaseAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
     {
-        var release = KeyRequest.DeleteIfMatch(name, tag, QuorumMeaningMajority);
+        var release = KeyRequest.DeleteIfMatch(name, tag, QuorumMeaningMajority) with { IsForHeldLock = true };
         using var response = await SendAsync(release, cancellationToken).ConfigureAwait(false);
     }
 

@@ -1,54 +1,56 @@
-using DaprDynamo.Client.Errors;
-using DaprDynamo.Client.Http;
-using DaprDynamo.Contracts.PublicApi;
-
 namespace DaprDynamo.Client.Routing;
 
-/// <summary>Sends a request to one node. It is called concurrently for different nodes.</summary>
-internal delegate Task<HttpResponseMessage> SendToNode(NodeAddress node, CancellationToken cancellationToken);
+/// <summary>
+/// Sends a request to the attempt's node. It is called concurrently for different nodes, and returns as soon as the attempt is cancelled.
+/// </summary>
+internal delegate Task<SendResult> SendToNode(Attempt attempt);
 
-/// <summary>The result of sending a request to one node or several.</summary>
-/// <param name="Verdict">The classification of the result.</param>
-/// <param name="Response">The response, which the receiver disposes. It is null if and only if the verdict is
-/// <see cref="VerdictKind.NoResponse"/>.</param>
-/// <param name="Failure">Why there is no response; null if there is one, or if time ran out.</param>
-internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage? Response = null, Exception? Failure = null)
-{
-    /// <summary>Whether another attempt of the same request may have been applied.</summary>
-    internal bool OtherAttemptMayHaveApplied { get; init; }
-
-    /// <summary>Whether the response is a rejection for overload.</summary>
-    internal bool IsOverloaded { get; init; }
-
-    /// <summary>The node that sent <see cref="Response"/>; null if there is none.</summary>
-    internal NodeAddress? Node { get; init; }
-}
-
-/// <summary>One request in flight to one node.</summary>
+/// <summary>One request in flight to one node, or in the client's queue for that node.</summary>
 internal sealed class Attempt : IDisposable
 {
-    // The maximum number of bytes that are read from an error body to classify it. The store's errors are far smaller, but a proxy's error
-    // page may have any size.
-    private const int MaxErrorSizeBytes = 16 * 1024;
-
     private readonly CancellationTokenSource _cancellation;
+    private readonly TimeProvider _time;
+    private volatile TaskCompletionSource? _sent;
 
     /// <summary>Starts the request.</summary>
-    internal Attempt(NodeAddress node, SendToNode send, long startedAt, CancellationToken cancellationToken)
+    internal Attempt(NodeAddress node, bool isLast, SendToNode send, TimeProvider time, CancellationToken cancellationToken)
     {
         Node = node;
-        StartedAt = startedAt;
+        IsLast = isLast;
+        StartedAt = time.GetTimestamp();
+        _time = time;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Completion = RunAsync(node, send, _cancellation.Token);
+        Cancelled = _cancellation.Token;
+        Completion = send(this);
     }
 
     internal NodeAddress Node { get; }
 
-    /// <summary>When the request was sent, as a <see cref="TimeProvider"/> timestamp.</summary>
-    internal long StartedAt { get; }
+    /// <summary>Whether no other node remains to be tried.</summary>
+    internal bool IsLast { get; }
+
+    internal CancellationToken Cancelled { get; }
+
+    /// <summary>When the request was sent, as a <see cref="TimeProvider"/> timestamp. Time in the queue does not count.</summary>
+    internal long StartedAt { get; private set; }
+
+    /// <summary>Completes when the request leaves the client's queue to be sent; null if it has not had to wait.</summary>
+    internal Task? Sent => _sent?.Task;
+
+    /// <summary>Whether the request waits in the client's queue, or has ended there.</summary>
+    internal bool IsQueued => Sent is { IsCompleted: false };
 
     /// <summary>Completes with the result, even if the request fails or is cancelled.</summary>
     internal Task<SendResult> Completion { get; }
+
+    /// <summary>Records that the request may have to wait in the client's queue, unless it has left that queue before.</summary>
+    internal void OnQueued() => _sent ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    internal void OnSent()
+    {
+        StartedAt = _time.GetTimestamp();
+        _sent?.TrySetResult();
+    }
 
     /// <summary>Releases an attempt that has completed.</summary>
     public void Dispose() => _cancellation.Dispose();
@@ -72,54 +74,5 @@ internal sealed class Attempt : IDisposable
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
-    }
-
-    private static async Task<SendResult> RunAsync(NodeAddress node, SendToNode send, CancellationToken cancellationToken)
-    {
-        HttpResponseMessage? response = null;
-        try
-        {
-            response = await send(node, cancellationToken).ConfigureAwait(false);
-            var error = Verdict.NeedsBodyToClassify(response.StatusCode)
-                ? await BufferErrorBodyAsync(response, cancellationToken).ConfigureAwait(false)
-                : [];
-            var body = ErrorBody.Parse(error);
-            var verdict = Verdict.Of(response, body);
-            if (verdict.Kind != VerdictKind.NoResponse)
-            {
-                return new SendResult(verdict, response) { Node = node, IsOverloaded = body?.ProblemType == ProblemTypes.Overloaded };
-            }
-
-            var failure =
-                new HttpRequestException(ExceptionFactory.DescribeUnexpectedResponse(response, body), inner: null, response.StatusCode);
-            response.Dispose();
-            return new SendResult(verdict, Failure: failure);
-        }
-        catch (Exception failure) when (ConnectionFailures.Includes(failure) || failure is OperationCanceledException)
-        {
-            response?.Dispose();
-            return new SendResult(cancellationToken.IsCancellationRequested ? Verdict.ResponseLost : Verdict.Of(failure), Failure: failure);
-        }
-    }
-
-    /// <summary>
-    /// Reads the start of an error response's body, up to <see cref="MaxErrorSizeBytes"/>, and returns it. The response's content is
-    /// replaced with these bytes, so that the response can still be read or forwarded.
-    /// </summary>
-    private static async Task<byte[]> BufferErrorBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        using var content = response.Content;
-        var buffer = new byte[MaxErrorSizeBytes];
-        var stream = await content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        var count = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)
-            .ConfigureAwait(false);
-        var body = buffer[..count];
-        response.Content = new ByteArrayContent(body);
-        foreach (var (name, values) in content.Headers.NonValidated)
-        {
-            response.Content.Headers.TryAddWithoutValidation(name, values);
-        }
-
-        return body;
     }
 }

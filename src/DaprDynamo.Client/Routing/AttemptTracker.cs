@@ -17,6 +17,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     private SendResult? _lastResponse;
     private Exception? _lastFailure;
     private bool _hasAttemptWithUnknownOutcome;
+    private bool _isQueueTimeout;
 
     /// <summary>The attempts whose result <see cref="RecordResultAsync"/> has not recorded yet, oldest first.</summary>
     internal IReadOnlyList<Attempt> InFlight => _inFlight;
@@ -43,7 +44,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     /// </summary>
     internal bool CanStartNext => StartedCount < Math.Min(request.Nodes.Count, maxAttempts)
         && !deadline.IsCancellationRequested
-        && request.Limit is not { IsOver: true }
+        && !_isQueueTimeout
         && (StartedCount == 0 || request.Pacing?.IsTooLateAfter(TimeSpan.Zero) != true)
         && !(request.Safety == RetrySafety.NotIdempotent && MayHaveBeenApplied);
 
@@ -60,16 +61,32 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     {
         if (CanStartNext)
         {
-            _inFlight.Add(new Attempt(request.Nodes[StartedCount], request.Send, time.GetTimestamp(), deadline));
+            var isLast = StartedCount + 1 == Math.Min(request.Nodes.Count, maxAttempts);
+            _inFlight.Add(new Attempt(request.Nodes[StartedCount], isLast, request.Send, time, deadline));
             StartedCount++;
         }
     }
 
     /// <summary>Waits for any attempt in flight. The task fails if none completes within <paramref name="timeout"/>.</summary>
-    internal Task WaitForAnyAttemptAsync(TimeSpan timeout)
+    internal Task WaitForAnyAttemptAsync(TimeSpan timeout) => WhenAnyCompletesAsync().WaitAsync(timeout, BlockingCall.TimersOf(time));
+
+    /// <summary>
+    /// Continues a wait that has timed out, for as long as the newest attempt has spent in the client's queue. That time says nothing about
+    /// its node, and asking a second node because of it would multiply the requests under overload.
+    /// </summary>
+    internal async Task WaitForQueuedAttemptAsync(TimeSpan timeout)
     {
-        Task any = _inFlight is [var only] ? only.Completion : Task.WhenAny(_inFlight.Select(static attempt => attempt.Completion));
-        return any.WaitAsync(timeout, BlockingCall.TimersOf(time));
+        if (_inFlight[^1] is not { Sent: { } sent } newest)
+        {
+            return;
+        }
+
+        await Task.WhenAny(WhenAnyCompletesAsync(), sent).ConfigureAwait(false);
+        var rest = timeout - time.GetElapsedTime(newest.StartedAt);
+        if (rest > TimeSpan.Zero)
+        {
+            await WaitForAnyAttemptAsync(rest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <returns>The oldest attempt that has completed, but is not recorded yet; null if there is none.</returns>
@@ -91,7 +108,8 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
         if (result.Response is null)
         {
             _hasAttemptWithUnknownOutcome |= result.Verdict.Outcome == OperationOutcome.Unknown;
-            _lastFailure = result.Failure;
+            _isQueueTimeout |= result.IsQueueTimeout;
+            _lastFailure = result.IsHeldBack ? _lastFailure : result.Failure;
         }
         else
         {
@@ -108,12 +126,16 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     {
         if (_lastResponse is not { } last || IsRejectionAfterUnknownOutcome(last.Verdict))
         {
-            return new SendResult(MayHaveBeenApplied ? Verdict.ResponseLost : Verdict.NotDelivered, Failure: _lastFailure);
+            var verdict = MayHaveBeenApplied ? Verdict.ResponseLost : Verdict.NotDelivered;
+            return new SendResult(verdict, Failure: _lastFailure) { IsQueueTimeout = _isQueueTimeout };
         }
 
         _lastResponse = null;
         return last with { OtherAttemptMayHaveApplied = MayHaveBeenApplied };
     }
+
+    private Task WhenAnyCompletesAsync() =>
+        _inFlight is [var only] ? only.Completion : Task.WhenAny(_inFlight.Select(static attempt => attempt.Completion));
 
     /// <summary>
     /// Returns whether a response says "not applied" while another attempt of the same write has an unknown outcome. The write may then

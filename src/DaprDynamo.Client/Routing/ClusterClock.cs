@@ -19,6 +19,9 @@ internal sealed class ClusterClock(TimeProvider time)
     private readonly Dictionary<NodeAddress, Report> _reports = [];
     private Report? _newestTime;
 
+    /// <summary>Whether the nodes also take a limit on renewals and unconditional writes. They do once their upgrade is final.</summary>
+    internal bool AreAllWritesLimited { get; private set; }
+
     /// <summary>Whether the node must be asked for the time first. False for one that has recently responded without it.</summary>
     internal bool MustAsk(NodeAddress node)
     {
@@ -47,7 +50,7 @@ internal sealed class ClusterClock(TimeProvider time)
         var report = new Report(hasTime ? timeMs : null, time.GetTimestamp());
         lock (_lock)
         {
-            // Neither a proxy's own error nor an older node shows that a known time is wrong.
+            // A proxy's own error does not show that a known time is wrong.
             if (!hasHeader && FindReport(node) is { TimeMs: not null })
             {
                 return;
@@ -59,6 +62,7 @@ internal sealed class ClusterClock(TimeProvider time)
             }
 
             _reports[node] = report;
+            AreAllWritesLimited = hasHeader ? response.Headers.NonValidated.Contains(KeyApi.LimitedWritesHeader) : AreAllWritesLimited;
             _newestTime = hasTime ? report : _newestTime;
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
@@ -13,8 +14,13 @@ namespace DaprDynamo.Client.Routing;
 internal sealed class ClusterRouter : INodeObserver
 {
     // The fraction of a request's timeout for which the client waits for one node before it also tries the next node.
-    private const double PerNodeTimeoutFraction = 0.25;
+    internal const double PerNodeTimeoutFraction = 0.25;
 
+    // At this number, the idle queues are removed, because those of departed members are never removed individually.
+    private const int MaxQueues = 1024;
+
+    private readonly ConcurrentDictionary<NodeAddress, NodeQueue> _queues = [];
+    private readonly TimeProvider _time;
     private readonly DaprDynamoClientOptions _options;
     private readonly NodeHealthTracker _nodeHealth;
     private readonly NodeDiscovery _discovery;
@@ -33,13 +39,16 @@ internal sealed class ClusterRouter : INodeObserver
         }
 
         _options = options;
+        _time = time;
         Log = new ClientLog(logger ?? NullLogger.Instance, time);
         Telemetry = new ClientTelemetry(options.RecordKeys);
         var perNodeTimeout = TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction);
         Failover = new Failover(perNodeTimeout, time, this);
         UpdateQueue = new UpdateQueue(perNodeTimeout, time);
         StreamRouting = new StreamRouting(time);
-        _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
+        Clock = new ClusterClock(time);
+        AbandonedWrites = new(time) { AttemptTime = new[] { perNodeTimeout, AbandonedWrites.DefaultAttemptTime }.Min() };
+        _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time) { OnFailed = node => QueueOf(node).FailOver() };
         _discovery = new NodeDiscovery(_nodeHealth, http, options, Log, time, () => OnMapChanged?.Invoke());
     }
 
@@ -61,6 +70,11 @@ internal sealed class ClusterRouter : INodeObserver
     internal Failover Failover { get; }
 
     internal UpdateQueue UpdateQueue { get; }
+
+    internal ClusterClock Clock { get; }
+
+    /// <summary>Routers can share the table, so that their clients count as one.</summary>
+    internal AbandonedWrites AbandonedWrites { get; init; }
 
     internal TransactionSlots TransactionSlots { get; } = new();
 
@@ -104,6 +118,24 @@ internal sealed class ClusterRouter : INodeObserver
         var order = _nodeHealth.OrderNodesForKey(key);
         _discovery.StartIfDue();
         return order;
+    }
+
+    internal NodeQueue QueueOf(NodeAddress node)
+    {
+        if (_queues.TryGetValue(node, out var queue))
+        {
+            return queue;
+        }
+
+        if (_queues.Count >= MaxQueues)
+        {
+            foreach (var idle in _queues.Where(static each => each.Value.IsIdle))
+            {
+                _queues.TryRemove(idle);
+            }
+        }
+
+        return _queues.GetOrAdd(node, new NodeQueue(_time));
     }
 
     /// <summary>Sends a request to one node, and stops routing to that node if it belongs to another cluster.</summary>

@@ -17,9 +17,6 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     /// </summary>
     internal bool IsSingleKey { get; init; }
 
-    /// <summary>Ends the failover, but not the attempts in flight, when the caller gives up; null if the request has no limit.</summary>
-    internal WriteLimit? Limit { get; init; }
-
     /// <summary>Ends the failover when an overloaded node could no longer respond in time; null unless a transaction writes.</summary>
     internal TransactionPacing? Pacing { get; init; }
 
@@ -61,6 +58,11 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
         while (attempts.InFlight.Count > 0)
         {
             await attempts.WaitForAnyAttemptAsync(delay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempts.FindCompleted() is null)
+            {
+                await attempts.WaitForQueuedAttemptAsync(delay).ConfigureAwait(false);
+            }
+
             var completed = attempts.FindCompleted();
             if (cancellationToken.IsCancellationRequested)
             {
@@ -136,6 +138,11 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
 
     private void ReportAttemptResult(FailoverRequest request, Attempt attempt, SendResult result)
     {
+        if (result.IsHeldBack)
+        {
+            return;
+        }
+
         if (result.Response is not { } response)
         {
             observer?.OnFailure(attempt.Node);
@@ -152,7 +159,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
 
     private void ReportPendingNodesAsSlow(AttemptTracker attempts)
     {
-        foreach (var attempt in attempts.InFlight)
+        foreach (var attempt in attempts.InFlight.Where(static attempt => !attempt.IsQueued))
         {
             observer?.OnSlow(attempt.Node);
         }
@@ -162,7 +169,10 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         foreach (var attempt in attempts)
         {
-            observer?.OnFailure(attempt.Node);
+            if (!attempt.IsQueued)
+            {
+                observer?.OnFailure(attempt.Node);
+            }
         }
     }
 }

@@ -8,11 +8,6 @@ namespace DaprDynamo.Client.Routing;
 /// <param name="time">The clock.</param>
 internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, TimeProvider time)
 {
-    // The health rank of a node that responds normally. Nodes with a lower rank are tried first.
-    private const int ResponsiveNodeRank = 0;
-    private const int BusyNodeRank = 1;
-    private const int FailedNodeRank = 2;
-
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan InitialProbeDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MinProbeInterval = TimeSpan.FromSeconds(1);
@@ -29,6 +24,9 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     // When the next refresh of the cluster map or the next health probe is due. It is read without the lock, because a stale value only
     // delays node discovery briefly.
     private TimeSpan _nextDiscoveryAt;
+
+    /// <summary>Is called when a node that was healthy has failed; null for no call. It must not call this tracker.</summary>
+    internal Action<NodeAddress>? OnFailed { get; init; }
 
     /// <summary>The most recently discovered members and partitions.</summary>
     internal ClusterMap Map => _routingTable.Map;
@@ -229,6 +227,11 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
                 _health[node] = after;
                 RebuildRoutingTable();
             }
+
+            if (before.ConsecutiveFailures == 0 && after.ConsecutiveFailures > 0)
+            {
+                OnFailed?.Invoke(node);
+            }
         }
     }
 
@@ -245,7 +248,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         var now = Now;
         var usable = FindUsableNodes();
         var ranks = usable.ToDictionary(static node => node.Key, node => RankOf(node.Value, now));
-        var busy = usable.Where(node => ranks[node.Key] == BusyNodeRank).Select(static node => node.Value.BusyUntil)
+        var busy = usable.Where(node => ranks[node.Key] == NodeOrder.BusyRank).Select(static node => node.Value.BusyUntil)
             .DefaultIfEmpty(TimeSpan.MaxValue).Min();
         var checks = _health.Values.Where(static node => node.NeedsProbe).Select(static node => node.NextProbeAt)
             .DefaultIfEmpty(TimeSpan.MaxValue).Min();
@@ -256,9 +259,9 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
     private static int RankOf(NodeHealth health, TimeSpan now) => health switch
     {
-        { ConsecutiveFailures: > 0 } => FailedNodeRank,
-        _ when health.BusyUntil > now => BusyNodeRank,
-        _ => ResponsiveNodeRank,
+        { ConsecutiveFailures: > 0 } => NodeOrder.FailedRank,
+        _ when health.BusyUntil > now => NodeOrder.BusyRank,
+        _ => NodeOrder.ResponsiveRank,
     };
 
     private List<KeyValuePair<NodeAddress, NodeHealth>> FindUsableNodes()
@@ -323,7 +326,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
         internal IReadOnlyList<NodeAddress> Nodes => _nodes ??= NodeOrder.Of([], nodes, HealthRankOf);
 
-        internal bool IsResponsive(NodeAddress node) => HealthRankOf(node) == ResponsiveNodeRank;
+        internal bool IsResponsive(NodeAddress node) => HealthRankOf(node) == NodeOrder.ResponsiveRank;
 
         /// <summary>The keys of a Dapr actor prefer those of their replicas as proposers that also replicate their group.</summary>
         internal IReadOnlyList<NodeAddress> NodeOrderForKey(string key)
@@ -346,6 +349,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         private IReadOnlyList<NodeAddress> OrderWithReplicasFirst(IEnumerable<int> replicas) =>
             NodeOrder.Of(replicas.Select(index => map.Nodes[index]).Where(nodes.Contains), nodes, HealthRankOf);
 
-        private int HealthRankOf(NodeAddress node) => HealthRanks?.GetValueOrDefault(node, FailedNodeRank) ?? ResponsiveNodeRank;
+        private int HealthRankOf(NodeAddress node) =>
+            HealthRanks?.GetValueOrDefault(node, NodeOrder.FailedRank) ?? NodeOrder.ResponsiveRank;
     }
 }

@@ -3,7 +3,7 @@ namespace DaprDynamo.Client.Routing;
 /// <summary>Whether a request may be sent again while the outcome of an earlier attempt is unknown.</summary>
 internal enum RetrySafety
 {
-    /// <summary>The request is a read, so it can be resent.</summary>
+    /// <summary>The request is a read or a renewal, so it can be resent.</summary>
     ReadOnly,
 
     /// <summary>The request can be resent, because nodes deduplicate it by its idempotency key.</summary>

@@ -25,6 +25,9 @@ internal sealed class TransactionPacing(TimeSpan timeout, TimeSpan nodeTimeout, 
     /// <summary>Whether the transaction has had to wait in the client, or a node has rejected an attempt for overload.</summary>
     internal bool HasMetOverload { get; set; }
 
+    /// <summary>Whether the client knows more than one node.</summary>
+    internal bool CanFailOver { get; set; }
+
     /// <summary>Waits for the client's earlier transactions on the same keys, for as long as an attempt can still end in time.</summary>
     /// <exception cref="DaprDynamoOverloadedException">A key has stayed busy. Nothing was sent.</exception>
     internal async Task WaitForTurnAsync(TransactionSlots.Ticket ticket, CancellationToken cancellationToken)
@@ -49,11 +52,10 @@ internal sealed class TransactionPacing(TimeSpan timeout, TimeSpan nodeTimeout, 
     }
 
     /// <summary>Returns how long an attempt that starts now may wait for its turn.</summary>
-    /// <param name="canFailOver">Whether the client knows another node.</param>
-    internal TimeSpan GetMaxWait(bool canFailOver)
+    internal TimeSpan GetMaxWait()
     {
         var ofRemaining = (timeout - time.GetElapsedTime(_startedAt)) * WaitFractionOfRemainingTime;
-        var limit = canFailOver ? nodeTimeout * WaitFractionOfNodeTimeout : timeout;
+        var limit = CanFailOver ? nodeTimeout * WaitFractionOfNodeTimeout : timeout;
         return TimeSpan.FromTicks(Math.Clamp(ofRemaining.Ticks, 0, limit.Ticks));
     }
 

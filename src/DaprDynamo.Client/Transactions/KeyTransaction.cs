@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
@@ -45,8 +44,8 @@ public sealed class KeyTransaction
 
     internal IReadOnlyList<BatchOperation> BatchOperations => _entries.ConvertAll(static entry => entry.Operation);
 
-    /// <inheritdoc cref="KeyRequest.Limit"/>
-    internal WriteLimit? Limit { get; init; }
+    /// <inheritdoc cref="KeyRequest.Deadline"/>
+    internal DateTimeOffset? Deadline { get; init; }
 
     /// <summary>Adds a read. All reads of a transaction see the keys as of one moment.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>

@@ -11,8 +11,8 @@ namespace DaprDynamo.Client.Transactions;
 /// <summary>Sends transactions. Unlike a batch, a transaction is never split, and is retried as a whole.</summary>
 internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptions json, TimeProvider time)
 {
-    /// <inheritdoc cref="KeyRequest.Limit"/>
-    internal WriteLimit? Limit { get; init; }
+    /// <inheritdoc cref="KeyRequest.Deadline"/>
+    internal DateTimeOffset? Deadline { get; init; }
 
     /// <inheritdoc cref="KeyTransaction.IdempotencyKey"/>
     internal string? IdempotencyKey { get; init; }
@@ -152,7 +152,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
             IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
             WrittenKeys = [.. requests.Where(static request => !request.IsReadOnly).Select(static request => request.Key).Distinct()],
-            Limit = Limit,
+            Deadline = Deadline,
             IdempotencyKey = IdempotencyKey,
         };
     }
@@ -164,7 +164,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <summary>A node closes the connection during an oversized upload, which would leave the outcome unknown.</summary>
     private void ThrowIfTooLarge(int sizeBytes)
     {
-        var maxSizeBytes = store.ExtendsLimits ? KeyApi.MaxExtendedBodySizeBytes : KeyApi.MaxBatchSizeBytes;
+        var maxSizeBytes = store.Sender.ExtendsLimits ? KeyApi.MaxExtendedBodySizeBytes : KeyApi.MaxBatchSizeBytes;
         if (sizeBytes > maxSizeBytes)
         {
             throw new DaprDynamoRequestException(

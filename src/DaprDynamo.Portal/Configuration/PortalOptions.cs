@@ -134,7 +134,7 @@ public sealed record PortalOptions : IValidatableObject
     /// </summary>
     public string SeqUrl { get; init; } = "";
 
-    /// <summary>Timeout for the portal's requests to a node, in milliseconds.</summary>
+    /// <summary>Timeout for the portal's requests to a node's admin API, in milliseconds.</summary>
     [Range(100, 600_000)]
     public int NodeTimeoutMs { get; init; } = 5000;
 
@@ -143,7 +143,7 @@ public sealed record PortalOptions : IValidatableObject
     /// than <c>Dynamo:RequestTimeoutMs</c>.
     /// </summary>
     [Range(100, 600_000)]
-    public int ProxyTimeoutMs { get; init; } = 30_000;
+    public int ProxyTimeoutMs { get; init; } = 10_000;
 
     /// <summary>
     /// Rate limit for the key API, in requests per second per client address. Requests over the limit get 429 with <c>Retry-After</c>.

@@ -7,8 +7,8 @@ using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
+using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Portal.Proxy;
 
@@ -54,10 +54,13 @@ internal sealed class FailoverHandler(
 
     private readonly bool _throughDapr = options.Transport == TransportKind.Dapr;
     private readonly StreamRouting _streamRouting = new(TimeProvider.System);
-    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, time);
+    private readonly KeyNodes _nodes = new(cluster);
 
     /// <summary>The time within which this handler returns a response, or its own error, for any request except a long poll.</summary>
     internal TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + TimeoutMargin;
+
+    private Failover Failover =>
+        field ??= new(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs * ClusterRouter.PerNodeTimeoutFraction), time, _nodes);
 
     /// <inheritdoc/>
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -73,6 +76,9 @@ internal sealed class FailoverHandler(
             ? SendWithFailoverAsync(request, relayed, cancellationToken)
             : SendForPageAsync(request, cancellationToken);
     }
+
+    private static bool HasETagCondition(HttpRequestMessage request) =>
+        request.Headers.NonValidated.TryGetValues(HeaderNames.IfMatch, out var tags) && tags.All(static tag => tag.StartsWith('"'));
 
     private async Task<HttpResponseMessage> SendForPageAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -102,15 +108,22 @@ internal sealed class FailoverHandler(
         }
 
         var forwarded = await ForwardedRequest.ReadAsync(request, description, cancellationToken);
-        var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
+        var nodes = _nodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();
+
+        // A renewal without an ETag extends whichever value its key has, so a second copy could extend the caller's next value. It is sent
+        // only once, and ends when another node would have been asked, so that the caller can repeat it.
+        var isRenewal = description.Effect == RequestEffect.Renew;
+        var renewsAnyValue = isRenewal && description.IsRepeatableRead && !HasETagCondition(request);
+        var timeout = renewsAnyValue ? Failover.NodeTimeout : TimeSpan.FromMilliseconds(options.ProxyTimeoutMs);
         var safety = description switch
         {
+            _ when renewsAnyValue => RetrySafety.NotIdempotent,
             { IsRepeatableRead: true } => RetrySafety.ReadOnly,
             { IsDeduplicated: true } => RetrySafety.Idempotent,
             _ => RetrySafety.NotIdempotent,
         };
-        var send = new FailoverRequest(description.IsStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, safety, SendToAsync)
+        var send = new FailoverRequest(description.IsStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, safety, AttemptAsync)
         {
             ExtraTimeout = description.ExtraTimeout,
             IsSingleKey = target.Key is not null,
@@ -119,12 +132,11 @@ internal sealed class FailoverHandler(
         var interruption = description.IsWatch ? stopping : CancellationToken.None;
         var signInEnd = description.IsWatch && request.Options.TryGetValue(SignInEndedTokenKey, out var end) ? end : CancellationToken.None;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interruption, signInEnd);
-        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + description.ExtraTimeout);
-        var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
+        deadline.CancelAfter(timeout + description.ExtraTimeout);
+        var result = await Failover.SendAsync(send, deadline.Token, cancellationToken);
 
         // Do not relay a node's rejection of a TTL renewal (a read that extends the key's expiry) if an earlier attempt has an unknown
         // outcome. That attempt may have extended the expiry, so a 503 would wrongly tell the caller that nothing changed.
-        var isRenewal = description.Effect == RequestEffect.Renew;
         var isMisleading = isRenewal && result is { OtherAttemptMayHaveApplied: true, Verdict.Kind: VerdictKind.Rejected };
         if (result.Response is { } response && !isMisleading)
         {
@@ -158,10 +170,13 @@ internal sealed class FailoverHandler(
         logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);
         return problem.ToResponse();
 
-        Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
+        Task<SendResult> AttemptAsync(Attempt attempt) =>
+            SendResult.OfAsync(SendToAsync(attempt.Node, attempt.Cancelled), attempt.Node, attempt.Cancelled);
+
+        async Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
         {
             var address = target.WithRemainingWait(description.Wait, Stopwatch.GetElapsedTime(startedAt)).ToUriAtNode(node.Uri);
-            return base.SendAsync(forwarded.CreateMessage(address), token);
+            return await base.SendAsync(forwarded.CreateMessage(address), token);
         }
     }
 }

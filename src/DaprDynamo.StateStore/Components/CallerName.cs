@@ -15,7 +15,7 @@ internal static class CallerName
 
     private const string Suffix = " (state store)";
 
-    /// <summary>Names the app, if all keys of a request have its prefix. A coalesced batch can have the keys of several apps.</summary>
+    /// <summary>Names the app, if all keys of a request have its prefix. A combined batch can have the keys of several apps.</summary>
     internal static void AddTo(HttpRequestMessage message, KeyRequest request)
     {
         var operations = request.Batch?.Operations ?? [];

@@ -64,19 +64,24 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     /// <summary>Creates the client that serves a component's requests. This method sends no request.</summary>
     /// <param name="settings">The listed nodes and the token.</param>
     /// <param name="members">The members to fall back to if no listed node responds; null if there are none.</param>
+    /// <param name="abandoned">The table that the clients of all components share.</param>
     /// <param name="onMembersChanged">Is called in the background when the client's members may have changed.</param>
-    internal ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members, Action onMembersChanged)
+    internal ClusterClient CreateClient(
+        ClusterSettings settings, ClusterMembers? members, AbandonedWrites abandoned, Action onMembersChanged)
     {
         var options = OptionsFor(settings) with { TimeoutMs = RequestTimeoutMs, CombineRequests = true };
-        var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger) { OnMapChanged = onMembersChanged };
+        var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger)
+        {
+            OnMapChanged = onMembersChanged,
+            AbandonedWrites = abandoned,
+        };
         if (members is not null)
         {
             router.SetFallbackMembers(members.ClusterId, members.Nodes);
         }
 
         var client = new DaprDynamoClient(_http, options, router, TimeProvider.System).ExtendLimits();
-        client.KeyConnection.EnableWriteLimits();
-        client.KeyConnection.AddHeaders = CallerName.AddTo;
+        client.KeyConnection.Sender.AddHeaders = CallerName.AddTo;
         return new(client, router, members);
     }
 

@@ -19,7 +19,7 @@ internal sealed partial class ComponentRegistry(
     ComponentsFile file,
     ClusterConnector connector,
     SidecarConnections connections,
-    AbandonedWrites abandoned,
+    WriteSettlement settlement,
     IHostApplicationLifetime lifetime,
     ILogger<ComponentRegistry> logger)
     : IHostedService, IDisposable
@@ -58,12 +58,12 @@ internal sealed partial class ComponentRegistry(
             throw new StartupFailureException($"Cannot use {file.FullPath}. {failure.Message}", failure);
         }
 
-        abandoned.LatestLimit = new(Path.GetDirectoryName(file.FullPath)!, logger);
+        settlement.LatestLimit = new(Path.GetDirectoryName(file.FullPath)!, logger);
 
         // Without saved components, no sidecar has used this folder, or it must restart before it can write again.
         if (_loaded.Count > 0)
         {
-            abandoned.WaitForEarlierRun();
+            settlement.WaitForEarlierRun();
         }
 
         return Task.CompletedTask;
@@ -86,7 +86,7 @@ internal sealed partial class ComponentRegistry(
     internal void ForgetThisRun()
     {
         Write(_loaded.Where(loaded => ReferenceEquals(loaded, _components[loaded.Saved.Name])));
-        abandoned.LatestLimit?.Delete();
+        settlement.LatestLimit?.Delete();
     }
 
     /// <summary>Returns what serves a request, and records that the connection uses the component.</summary>
@@ -238,7 +238,7 @@ internal sealed partial class ComponentRegistry(
     }
 
     private ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members) =>
-        connector.CreateClient(settings, members, SaveMembers);
+        connector.CreateClient(settings, members, settlement.Abandoned, SaveMembers);
 
     /// <summary>Keeps the saved members current, because a cluster can replace all of its nodes while a sidecar runs.</summary>
     private void SaveMembers()

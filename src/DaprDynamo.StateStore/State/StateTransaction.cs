@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Configuration;
 using Grpc.Core;
@@ -22,16 +21,16 @@ internal static class StateTransaction
 
     /// <exception cref="RpcException">A condition is false, or the transaction failed.</exception>
     internal static async Task ExecuteAsync(
-        DaprDynamoClient client, List<StateWrite> writes, WriteLimit limit, CancellationToken cancellationToken)
+        DaprDynamoClient client, List<StateWrite> writes, DateTimeOffset? deadline, CancellationToken cancellationToken)
     {
         if (writes is [{ NeedsTransaction: false }])
         {
             // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
-            await StateWriter.WriteAsync(client, writes, limit, cancellationToken);
+            await StateWriter.WriteAsync(client, writes, deadline, cancellationToken);
             return;
         }
 
-        var transaction = new KeyTransaction { Limit = limit };
+        var transaction = new KeyTransaction { Deadline = deadline };
         writes.ForEach(write => write.AddTo(transaction));
         TransactionResult result;
         try

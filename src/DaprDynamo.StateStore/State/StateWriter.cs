@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Client.Routing;
 using Grpc.Core;
 
 namespace DaprDynamo.StateStore.State;
@@ -13,12 +12,12 @@ internal static class StateWriter
     /// <summary>Executes the writes. After a conflict the remaining writes continue, but after any other failure they may not.</summary>
     /// <exception cref="RpcException">At least one write failed. An unknown outcome takes precedence, and conflicts come last.</exception>
     internal static async Task WriteAsync(
-        DaprDynamoClient client, IReadOnlyList<StateWrite> writes, WriteLimit limit, CancellationToken cancellationToken)
+        DaprDynamoClient client, IReadOnlyList<StateWrite> writes, DateTimeOffset? deadline, CancellationToken cancellationToken)
     {
         var conflicts = new List<StateWrite>();
         foreach (var batch in SplitIntoRounds(writes).SelectMany(static round => round.Chunk(WritesPerBatch)))
         {
-            var results = await SendAsync(client, batch, limit, cancellationToken);
+            var results = await SendAsync(client, batch, deadline, cancellationToken);
             conflicts.AddRange(results.Where(static result => result.IsConflict).Select(static result => result.Write));
 
             // Stop at a failure, because a write with an unknown outcome could take effect after the next write to its key.
@@ -62,9 +61,9 @@ internal static class StateWriter
 
     /// <summary>Sends writes to different keys. The client splits a batch that exceeds the store's size limit.</summary>
     private static async Task<WriteResult[]> SendAsync(
-        DaprDynamoClient client, StateWrite[] writes, WriteLimit limit, CancellationToken cancellationToken)
+        DaprDynamoClient client, StateWrite[] writes, DateTimeOffset? deadline, CancellationToken cancellationToken)
     {
-        var batch = new KeyBatch { RetriesRejectedOperations = true, Limit = limit };
+        var batch = new KeyBatch { RetriesRejectedOperations = true, Deadline = deadline };
         var results = Array.ConvertAll(writes, write => new WriteResult(write, write.AddTo(batch)));
         try
         {

@@ -51,7 +51,7 @@ internal sealed class StopSafetyChecker(ClusterConnectionSettings connection, st
     /// <summary>Asks the node once whether it is safe to stop.</summary>
     private async Task<OkToStopResponse> CheckAsync(CancellationToken cancellationToken)
     {
-        using var cluster = await ClusterClients.ConnectAsync(connection, ClusterApi.Admin, timeoutMs: null, cancellationToken);
+        await using var cluster = await ClusterClients.ConnectAsync(connection, ClusterApi.Admin, timeoutMs: null, cancellationToken);
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = nodeId is null ? members.Members.FirstOrDefault(known => known.IsSelf) : GetMemberOrThrow(members, nodeId);
         var node = member is null ? cluster.Node : cluster.AddressOf(member, members);

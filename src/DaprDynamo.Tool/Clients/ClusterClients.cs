@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Client.Configuration;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Connections;
 using DaprDynamo.Contracts.PublicApi;
@@ -8,7 +9,7 @@ using DaprDynamo.Tool.Output;
 namespace DaprDynamo.Tool.Clients;
 
 /// <summary>The key API client and the admin API client that one command uses.</summary>
-internal sealed class ClusterClients : IDisposable
+internal sealed class ClusterClients : IAsyncDisposable
 {
     private readonly HttpClient _http;
     private readonly AddressSelection _selection;
@@ -117,9 +118,10 @@ internal sealed class ClusterClients : IDisposable
         return new NodeAddress(member.NodeId, address) { ClusterId = members.Formation };
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
+    /// <summary>Waits until no write that was interrupted or has an unknown outcome can overtake those of the next command.</summary>
+    public async ValueTask DisposeAsync()
     {
+        await Keys.KeyConnection.AbandonedWrites.WhenSettledAsync(WriteScope.All);
         Admin.Dispose();
         _http.Dispose();
     }

@@ -50,7 +50,7 @@ internal static class BackupCommand
                 await RejectUnusablePathAsync(run, path, hasKeepOption: run.ValueOf(keep) is not null);
             }
 
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
             if (intervals is var (interval, fullEvery))
             {

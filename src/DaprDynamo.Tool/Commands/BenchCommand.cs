@@ -33,7 +33,7 @@ internal static class BenchCommand
                 Math.Max(run.ValueOf(keys), run.ValueOf(connections)),
                 run.ValueOf(size),
                 run.ValueOf(reads));
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var report = await run.Terminal.ShowProgressAsync(
                 "Starting", show => new LoadTest(cluster.Keys, plan, show).RunAsync(run.Stopping));
             if (run.IsJson)

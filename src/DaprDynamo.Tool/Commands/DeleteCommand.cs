@@ -60,7 +60,7 @@ internal static class DeleteCommand
         command.RejectTogether(dryRun, clock, "--dry-run does not support --clock. It applies to a key, --if-match and --prefix.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             if (run.ValueOf(prefix) is { } common)
             {
                 var range = bounds.Read(run, common);

@@ -61,7 +61,7 @@ internal static class DuCommand
 
     private static async Task<UsageReport> MeasureAsync(Invocation run, UsageOptions options)
     {
-        using var cluster = await run.ConnectAsync();
+        await using var cluster = await run.ConnectAsync();
         return await KeyProgress.ShowAsync(run.Terminal, "Measuring", ScanAsync, run.Stopping);
 
         async Task<UsageReport> ScanAsync(KeyProgress progress)

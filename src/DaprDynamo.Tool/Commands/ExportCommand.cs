@@ -51,7 +51,7 @@ internal static class ExportCommand
                 throw new ToolException(mistake, ExitCodes.BadArguments);
             }
 
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
             var export = await DataFiles.WriteOutputAsync(
                 run.Terminal,

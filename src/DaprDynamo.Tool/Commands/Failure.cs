@@ -9,7 +9,7 @@ namespace DaprDynamo.Tool.Commands;
 /// <param name="ExitCode">One of <see cref="ExitCodes"/>.</param>
 internal sealed record Failure(string? Message, int ExitCode)
 {
-    private const string LateChangeWarning = "The outcome is unknown: the change may still take effect, even after later commands.";
+    private const string LateChangeWarning = "The outcome is unknown: the change may still take effect.";
 
     /// <summary>Maps an exception to a message and an exit code. Returns null for an unexpected exception, which indicates a bug.</summary>
     /// <param name="exception">The exception that the command threw.</param>

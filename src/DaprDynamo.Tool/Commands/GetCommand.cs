@@ -22,7 +22,7 @@ internal static class GetCommand
         command.RejectTogether(text, set.Json, "--text applies only without --json. Use one of them.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var consistency = run.ValueOf(strong) ? ReadConsistency.Strong : ReadConsistency.Eventual;
             var current = await cluster.Keys.GetAsync<JsonElement>(run.ValueOf(key), consistency, run.ValueOf(quorum), run.Stopping);
             var shown = run.ValueOf(decode) ? Decode(run.ValueOf(key), current) : current;

@@ -35,7 +35,7 @@ internal static class ImportCommand
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             await using var input = await DataFiles.OpenInputAsync(run.Terminal, run.ValueOf(file), run.Stopping);
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             await using var data = await CheckAsync(run, input, reading.ToOptions(run, run.ValueOf(file)));
             var check = data.Check;
             var isDryRun = run.ValueOf(dryRun);

@@ -47,7 +47,7 @@ internal static class JoinCommand
                 ExitCodes.BadArguments);
         }
 
-        using var cluster = await run.ConnectAsync();
+        await using var cluster = await run.ConnectAsync();
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
         if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
         {

@@ -36,7 +36,7 @@ internal static class LeaveCommand
             }
             else
             {
-                using var cluster = await run.ConnectAsync();
+                await using var cluster = await run.ConnectAsync();
                 await run.ChangeMembersAsync(cluster, changes => changes.LeaveAsync(id, run.ValueOf(force), run.Stopping));
             }
 
@@ -47,7 +47,7 @@ internal static class LeaveCommand
 
     private static async Task<int> CancelAsync(Invocation run, string id)
     {
-        using var cluster = await run.ConnectAsync();
+        await using var cluster = await run.ConnectAsync();
         await run.ChangeMembersAsync(cluster, changes => changes.CancelLeaveAsync(id, run.Stopping));
         await run.PrintAsync(new ChangeReport("cancel-leave", id), $"The leave was cancelled. {id} remains a member.");
         return ExitCodes.Success;

@@ -37,7 +37,7 @@ internal static class ListCommand
         command.RejectTogether(delimiter, reverse, "--delimiter cannot be combined with --reverse.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var range = bounds.Read(run, run.ValueOf(prefix));
             var options = new ListOptions { After = run.ValueOf(after), Limit = run.ValueOf(limit), IsReversed = run.ValueOf(reverse) };
             if (run.ValueOf(delimiter) is { } separator)

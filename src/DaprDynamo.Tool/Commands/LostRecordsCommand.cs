@@ -23,7 +23,7 @@ internal static class LostRecordsCommand
                 throw new ToolException("--yes applies only to --acknowledge.", ExitCodes.BadArguments);
             }
 
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var reports = await MemberReports.ReadAsync(
                 cluster,
                 run.ValueOf(node),

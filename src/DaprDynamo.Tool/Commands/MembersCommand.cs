@@ -15,7 +15,7 @@ internal static class MembersCommand
         return set.ConfigureAdminApiCommand(new Command(
             "members", "Shows the nodes of the cluster.") { all }, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var response = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
             var members = response.Members.Where(member => run.ValueOf(all) || member.State != MemberState.Left).ToList();
             if (run.IsJson)

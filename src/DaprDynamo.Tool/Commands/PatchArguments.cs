@@ -51,7 +51,7 @@ internal sealed class PatchArguments
             IdempotencyKey = run.ValueOf(_idempotencyKey),
             Quorum = run.ValueOf(_quorum),
         };
-        using var cluster = await run.ConnectAsync();
+        await using var cluster = await run.ConnectAsync();
         var result = await cluster.Keys.PatchAsync(key, patch, options, run.Stopping);
         if (run.IsJson)
         {

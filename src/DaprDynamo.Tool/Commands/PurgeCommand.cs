@@ -106,7 +106,7 @@ internal sealed class PurgeCommand
 
     private async Task<int> RunAsync(Invocation run)
     {
-        using var cluster = await run.ConnectAsync();
+        await using var cluster = await run.ConnectAsync();
         var isDryRun = run.ValueOf(_dryRun);
         if (!isDryRun && !run.ValueOf(_yes))
         {

@@ -60,7 +60,7 @@ internal static class PutCommand
                 _ => null,
             };
             var write = new KeyWrite(run.ValueOf(key), ValueText.Parse(input, run.ValueOf(text)), run.ValueOf(quorum), expiry);
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var outcome = await (run switch
             {
                 _ when run.ValueOf(create) => write.CreateAsync(cluster.Keys, run.Stopping),

@@ -14,7 +14,7 @@ internal static class RebalanceCommand
         var command = new Command(Name, "Applies changed zones, and spreads the data evenly, for example after nodes have left.") { force };
         return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var zones = await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.ValueOf(force), run.Stopping));
             var verdict = zones is { Zones.Count: > 1 } ? $" {zones.Summary}" : "";
             await run.PrintAsync(new ChangeReport(Name), $"The cluster is balanced.{verdict}");

@@ -19,7 +19,7 @@ internal static class RecoverCommand
         var command = new Command("recover", "Restores service after most nodes are lost, by removing all that do not respond.") { yes };
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var (plan, warnings) = await new ClusterRecovery(cluster).PlanAsync(run.Stopping);
             if (plan.Lost.Count == 0)
             {

@@ -21,7 +21,7 @@ internal static class RemoveCommand
         return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var (risk, spaceWarning) = await new MembershipChanger(cluster, show: static _ => { }).AssessRemovalAsync(id, run.Stopping);
             await run.Terminal.WriteMessageAsync(risk.Describe());
             if (spaceWarning is not null)

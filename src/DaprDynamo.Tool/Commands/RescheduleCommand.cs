@@ -33,7 +33,7 @@ internal static class RescheduleCommand
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var application = new WorkflowApp(run.ValueOf(app), run.ValueOf(ns) ?? DefaultNamespace);
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             if (!run.ValueOf(yes))
             {
                 await run.Terminal.ConfirmAsync(

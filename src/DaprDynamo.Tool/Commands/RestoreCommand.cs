@@ -65,7 +65,7 @@ internal static class RestoreCommand
             var moments = new MomentOptions { Until = run.ValueOf(until), Since = run.ValueOf(since), Salvages = run.ValueOf(salvage) };
             await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file), moments);
             RejectIfShrunk(source);
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var restore = new RestoreSteps(run, transfer, cluster.Keys, source.Content, filter)
             {
                 Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra) || moments.Since is not null,

@@ -33,7 +33,7 @@ internal static class StatusCommand
     {
         try
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var (status, obstacles) = await ReadFromAnyAsync(cluster, run.Stopping);
             return status ?? DescribeUnknown(string.Join(' ', obstacles.Concat(cluster.Obstacles)));
         }

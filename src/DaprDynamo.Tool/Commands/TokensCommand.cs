@@ -14,7 +14,7 @@ internal static class TokensCommand
         var command = new Command("tokens", "Shows the tokens that the nodes accept, and when each was last used.") { node };
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var reports = await MemberReports.ReadAsync(
                 cluster,
                 run.ValueOf(node),

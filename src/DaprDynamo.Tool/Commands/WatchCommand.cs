@@ -21,7 +21,7 @@ internal static class WatchCommand
         var command = new Command("watch", "Prints changes to keys until you press Ctrl-C.") { prefix, from };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var position = run.ValueOf(from)?.Trim() ?? await cluster.Keys.GetWatchPositionAsync(run.Stopping);
             await run.Terminal.WriteMessageAsync("Watching. Press Ctrl-C to stop.");
             try

@@ -58,7 +58,7 @@ internal static class WorkflowsCommand
         var command = new Command("list", "Lists workflow instances, by application and ID.") { app, id, name, status, limit };
         return ConfigureSearch(set, command, app, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var filter = new WorkflowFilter
             {
                 AppId = run.ValueOf(app),
@@ -133,7 +133,7 @@ internal static class WorkflowsCommand
         var command = new Command("show", "Shows an instance's input, result and steps, and what it waits for.") { id, app, ns };
         return ConfigureSearch(set, command, app, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
+            await using var cluster = await run.ConnectAsync();
             var source = new ClientStateSource(cluster.Keys);
             var report = await run.Terminal.ShowProgressAsync("Reading", async progress =>
             {

@@ -48,7 +48,7 @@ public sealed class LastBackupTests
     {
         await using var cluster = await TestCluster.StartAsync(2);
         var reporter = new BackupReporter(cluster.Http, [cluster[1].Address, cluster[2].Address], null);
-        using var clients = new ClusterClients(cluster[2].Address, null, null);
+        await using var clients = new ClusterClients(cluster[2].Address, null, null);
         var members = await clients.Admin.ReadMembersAsync(clients.Node);
         await cluster.StopAsync("node-1");
 

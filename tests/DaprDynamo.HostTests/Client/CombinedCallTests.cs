@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Caching;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -169,7 +170,11 @@ public sealed class CombinedCallTests(RunningStore store) : IClassFixture<Runnin
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            Interlocked.Increment(ref request.RequestUri!.AbsolutePath == KeyApi.Path ? ref _batchCount : ref _singleCount);
+            if (!ClusterTimeProbe.Matches(request))
+            {
+                Interlocked.Increment(ref request.RequestUri!.AbsolutePath == KeyApi.Path ? ref _batchCount : ref _singleCount);
+            }
+
             await _opened.Task;
             return await base.SendAsync(request, cancellationToken);
         }

@@ -5,6 +5,7 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Fakes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -214,6 +215,6 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     private sealed class Stub(Func<HttpRequestMessage, HttpResponseMessage> answer) : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(answer(request));
+            Task.FromResult(ClusterTimeProbe.Matches(request) ? ClusterTimeProbe.CreateResponse() : answer(request));
     }
 }

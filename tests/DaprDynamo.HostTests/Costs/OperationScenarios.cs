@@ -111,7 +111,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
     private WorkflowReplay RunWorkflow(RecentMetadata recent, int steps)
     {
-        var workflow = new WorkflowReplay(_client, recent, meter.Clock, NewKey(), call =>
+        var workflow = new WorkflowReplay(_client, recent, NewKey(), call =>
         {
             meter.Complete(Task.Run(call));
             meter.Complete(SendCommitsAsync());

@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Client.Routing;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
@@ -14,7 +13,7 @@ namespace DaprDynamo.HostTests.Costs;
 /// Runs a call until the nodes are quiet. The meter delays fsyncs, so a read would otherwise often find a replica without the last save.
 /// </param>
 internal sealed class WorkflowReplay(
-    DaprDynamoClient client, RecentMetadata recent, TimeProvider time, string instanceId, Action<Func<Task>> complete)
+    DaprDynamoClient client, RecentMetadata recent, string instanceId, Action<Func<Task>> complete)
 {
     // A turn's start, an activity's result and the next activity, as the .NET SDK writes them.
     private static readonly int[] EventSizes = [27, 43, 83];
@@ -58,9 +57,8 @@ internal sealed class WorkflowReplay(
 
     private void Transact(TransactOperation[] operations) => complete(() =>
     {
-        var limit = new WriteLimit(TimeSpan.FromSeconds(2.5), TimeSpan.MaxValue, time, default);
         var runner = new TransactionRunner(
-            client, recent, packsNew: true, writes => StateTransaction.ExecuteAsync(client, writes, limit, default));
+            client, recent, packsNew: true, writes => StateTransaction.ExecuteAsync(client, writes, deadline: null, default));
         return runner.ExecuteAsync(operations, default);
     });
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Clients;
@@ -45,7 +45,7 @@ public sealed class CallerNameTests
     {
         await using var cluster = await TestCluster.StartAsync(1);
         var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster[1].Address });
-        using var tool = new ClusterClients(cluster[1].Address, apiToken: null, clusterToken: null);
+        await using var tool = new ClusterClients(cluster[1].Address, apiToken: null, clusterToken: null);
 
         await client.GetAsync<int>("a");
         await tool.Keys.GetAsync<int>("a");

@@ -1,8 +1,7 @@
-using System.Globalization;
 using System.Runtime.Versioning;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
-using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
@@ -55,7 +54,7 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
         await CancelAtPausedNodeAsync(sidecar, "Transact", abandoned);
 
         var newer = sidecar.SetAsync(_key, "newer");
-        await WaitUntilLimitsHavePassedAsync();
+        await _node.WaitUntilLimitsHavePassedAsync();
         await Poll.UntilAsync(() => AdvanceAndCheck(newer), () => "The write still waits.");
 
         await newer;
@@ -78,7 +77,7 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
             await Assert.ThrowsAsync<RpcException>(() => SendOlderAsync(sidecar, call, new(deadline: DateTime.UtcNow + timeout)));
         }
 
-        await WaitUntilLimitsHavePassedAsync();
+        await _node.WaitUntilLimitsHavePassedAsync();
         await cluster.Sidecar.SetAsync(_key, "newer");
 
         await AssertNotOvertakenAsync();
@@ -99,7 +98,7 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
         using var sidecar = store.Connect();
         var newer = sidecar.SetAsync(_key, "newer");
         await sidecar.GetAsync(_other);
-        await WaitUntilLimitsHavePassedAsync();
+        await _node.WaitUntilLimitsHavePassedAsync();
 
         Assert.Equal(0, node.PassedWriteCount);
         _time.Advance(Short);
@@ -190,12 +189,6 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
         await Poll.UntilAsync(() => abandoned.UnsettledCount > 0, () => "The state store did not notice the cancellation.");
         _node.HoldsWrites = false;
     }
-
-    /// <summary>The nodes share this process's clock. A write without a limit is left to the test's assertions.</summary>
-    private Task WaitUntilLimitsHavePassedAsync() => Poll.UntilAsync(
-        () => _node.Held.SelectMany(static write => write.Headers.TryGetValues(KeyApi.NotAfterHeader, out var limit) ? limit : [])
-            .All(static limit => long.Parse(limit, CultureInfo.InvariantCulture) < DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
-        () => "The write's limit is too late.");
 
     private async Task AssertNotOvertakenAsync()
     {

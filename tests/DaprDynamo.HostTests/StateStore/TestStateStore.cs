@@ -1,7 +1,7 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.StateStore;
 using DaprDynamo.StateStore.Components;
-using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;

@@ -67,9 +67,9 @@ public sealed class AdvertisedAddressTests : IDisposable
     }
 
     [Fact]
-    public void Member_commands_reject_a_node_address_whose_host_is_a_Dapr_app_ID()
+    public async Task Member_commands_reject_a_node_address_whose_host_is_a_Dapr_app_ID()
     {
-        using var clients = new ClusterClients(new Uri("http://localhost:5081"), apiToken: null, clusterToken: null);
+        await using var clients = new ClusterClients(new Uri("http://localhost:5081"), apiToken: null, clusterToken: null);
         var member = Member("node-2", "http://node-2/");
 
         var failure = Assert.Throws<ToolException>(() => clients.AddressOf(member, MembersOf(member)));

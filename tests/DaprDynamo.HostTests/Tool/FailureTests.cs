@@ -1,5 +1,6 @@
 using System.Net;
 using DaprDynamo.Client;
+using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.Tool.Commands;
 using DaprDynamo.Tool.Output;
 using Xunit;
@@ -76,6 +77,11 @@ public sealed class FailureTests
     private sealed class Handler(Func<HttpResponseMessage> respond) : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(request.RequestUri!.AbsolutePath == "/nodes" ? new HttpResponseMessage(HttpStatusCode.NotFound) : respond());
+            Task.FromResult(request switch
+            {
+                { RequestUri.AbsolutePath: "/nodes" } => new HttpResponseMessage(HttpStatusCode.NotFound),
+                _ when ClusterTimeProbe.Matches(request) => ClusterTimeProbe.CreateResponse(),
+                _ => respond(),
+            });
     }
 }

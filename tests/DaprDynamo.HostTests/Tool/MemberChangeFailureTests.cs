@@ -35,7 +35,7 @@ public sealed class MemberChangeFailureTests
         await using var proxy = builder.Build();
         proxy.Run(context => Respond(context.Request, failingPath).ExecuteAsync(context));
         await proxy.StartAsync();
-        using var cluster = new ClusterClients(new Uri(proxy.Urls.Single()), apiToken: null, clusterToken: null);
+        await using var cluster = new ClusterClients(new Uri(proxy.Urls.Single()), apiToken: null, clusterToken: null);
 
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => change(new MembershipChanger(cluster, static _ => { })));
 

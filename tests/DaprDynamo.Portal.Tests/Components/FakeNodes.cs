@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.TestKit.Fakes;
 
 namespace DaprDynamo.Portal.Tests.Components;
 
@@ -33,6 +34,11 @@ internal sealed class FakeNodes : HttpMessageHandler
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        if (ClusterTimeProbe.Matches(request))
+        {
+            return Task.FromResult(ClusterTimeProbe.CreateResponse());
+        }
+
         _requests.Enqueue($"{request.Method} {request.RequestUri!.PathAndQuery}");
         return Respond(request).WaitAsync(cancellationToken);
     }

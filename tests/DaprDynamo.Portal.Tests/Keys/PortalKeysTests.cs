@@ -8,6 +8,7 @@ using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
+using DaprDynamo.TestKit.Fakes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -93,6 +94,11 @@ public sealed class PortalKeysTests
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
+            if (ClusterTimeProbe.Matches(request))
+            {
+                return Task.FromResult(ClusterTimeProbe.CreateResponse());
+            }
+
             Hosts.Add(request.RequestUri!.Host);
             return Task.FromResult(responses[Hosts.Count - 1]());
         }

@@ -255,11 +255,24 @@ public sealed class FailoverHandlerTests
     }
 
     [Fact]
-    public async Task Slow_write_without_an_idempotency_key_is_never_hedged()
+    public async Task Renewal_with_an_ETag_is_hedged()
+    {
+        var handler = new ScriptedHandler(cancellation => new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(cancellation), Ok);
+        var sending = SendAsync(handler, isRead: true, query: "?ttl=60", headers: ("If-Match", "\"tag\""));
+
+        _time.Advance(HedgeDelay.InitialDelay);
+
+        Assert.Equal((HttpStatusCode.OK, 2), ((await sending).StatusCode, handler.Attempts));
+    }
+
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "?ttl=60")]
+    public async Task Slow_renewal_or_write_without_an_idempotency_key_is_never_hedged(bool isGet, string query)
     {
         var response = new TaskCompletionSource<HttpResponseMessage>();
         var handler = new ScriptedHandler(_ => response.Task, Ok);
-        var sending = SendAsync(handler, isRead: false);
+        var sending = SendAsync(handler, isGet, query: query);
 
         _time.Advance(TimeSpan.FromHours(1));
         response.SetResult(await Ok(CancellationToken.None));

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Proxy;
@@ -27,6 +28,32 @@ public sealed class KeyNodesTests
         Assert.Equal(["n4", "n2", "n1", "n5", "n3"], Order(WithFeedState(Snapshot(["n4", "n2", "n3"]), "n3", FeedState.Connecting), Cart));
 
     [Fact]
+    public void Proxy_tries_a_member_last_whose_statistics_are_overdue()
+    {
+        var cluster = Snapshot(["n4", "n2", "n3"]);
+
+        cluster = cluster with { Nodes = cluster.Nodes.SetItem("n4", cluster.Nodes["n4"] with { IsStale = true }) };
+
+        Assert.Equal(["n2", "n3", "n1", "n5", "n4"], Order(cluster, Cart));
+    }
+
+    [Fact]
+    public void Proxy_avoids_a_member_that_has_failed_or_is_busy_until_its_next_report()
+    {
+        var live = new LiveCluster();
+        live.Update(_ => Snapshot(["n4", "n2", "n3"]));
+        var nodes = new KeyNodes(live);
+        var failed = live.Current.Nodes["n4"].Address;
+
+        nodes.OnFailure(failed);
+        nodes.OnResponse(live.Current.Nodes["n2"].Address, retryAfter: TimeSpan.FromSeconds(1));
+        Assert.Equal(["n3", "n1", "n5", "n2", "n4"], nodes.InPreferenceOrder(live.Current, Cart, []).Select(node => node.Name));
+
+        live.UpdateNode(failed, node => node with { Stats = TestStats.Of(uptimeSeconds: 1) });
+        Assert.Equal(["n4", "n3", "n1", "n5", "n2"], nodes.InPreferenceOrder(live.Current, Cart, []).Select(node => node.Name));
+    }
+
+    [Fact]
     public void Proxy_considers_all_nodes_for_a_request_without_a_key() =>
         Assert.Equal(["n1", "n2", "n3", "n4", "n5"], Order(Snapshot(["n4", "n2", "n3"]), key: null));
 
@@ -34,11 +61,12 @@ public sealed class KeyNodesTests
     public void Configured_nodes_are_used_until_the_ring_is_known() =>
         Assert.Equal(
             ["http://10.0.0.1:5081/"],
-            KeyNodes.InPreferenceOrder(ClusterSnapshot.Empty, Cart, [new NodeAddress("node-1", new Uri("http://10.0.0.1:5081"))])
+            new KeyNodes(new())
+                .InPreferenceOrder(ClusterSnapshot.Empty, Cart, [new NodeAddress("node-1", new Uri("http://10.0.0.1:5081"))])
                 .Select(node => node.Uri.ToString()));
 
     private static IEnumerable<string> Order(ClusterSnapshot cluster, Key? key) =>
-        KeyNodes.InPreferenceOrder(cluster, key, []).Select(node => node.Name);
+        new KeyNodes(new()).InPreferenceOrder(cluster, key, []).Select(node => node.Name);
 
     private static ClusterSnapshot Snapshot(string[] replicas)
     {

@@ -111,11 +111,11 @@ public sealed class FailoverTests
     private Task<SendResult> SendAsync(RetrySafety safety, TimeSpan? nodeTimeout = null)
     {
         NodeAddress[] nodes = [new("n1", new Uri("http://n1")), new("n2", new Uri("http://n2"))];
-        var request = new FailoverRequest(nodes, safety, (node, token) =>
+        var request = new FailoverRequest(nodes, safety, attempt =>
         {
-            var index = Array.IndexOf(nodes, node);
-            _sent[index] = token;
-            return _responses[index].Task.WaitAsync(token);
+            var index = Array.IndexOf(nodes, attempt.Node);
+            _sent[index] = attempt.Cancelled;
+            return SendResult.OfAsync(_responses[index].Task.WaitAsync(attempt.Cancelled), attempt.Node, attempt.Cancelled);
         });
         return new Failover(nodeTimeout ?? NodeTimeout, _time)
             .SendAsync(request with { IsSingleKey = true }, CancellationToken.None, CancellationToken.None);

@@ -62,7 +62,7 @@ public sealed class HttpLoggingTests
         AddClientAndDefaults(areDefaultsFirst, http => http.AddLogger(_ => logger));
 
         Assert.Empty(await CreateAsync());
-        Assert.Equal([$"/v1/{Key}"], logger.Paths);
+        Assert.Equal([$"/v1/{Key}"], logger.Paths.Distinct());
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Fakes;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Client;
@@ -124,6 +125,11 @@ public sealed class LostResponseTests
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
+            if (ClusterTimeProbe.Matches(request))
+            {
+                return ClusterTimeProbe.CreateResponse();
+            }
+
             var body = await request.Content!.ReadAsStringAsync(cancellationToken);
             var key = Assert.Single(request.Headers.GetValues(KeyApi.IdempotencyKeyHeader));
             var conditions = $"{request.Headers.IfMatch} {request.Headers.IfNoneMatch}";

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
@@ -17,37 +15,33 @@ public sealed class WriteLimitTests : IDisposable
     private static readonly NodeAddress B = new("b", new("http://b.invalid"));
 
     private readonly FakeTimeProvider _time = new();
-    private readonly CancellationTokenSource _call = new();
-    private readonly List<string> _sent = [];
-    private readonly LimitedWriteSender _sender;
+    private readonly HeldRequests _nodes = new();
+    private readonly DaprDynamoClient _client;
 
-    // The header of the nodes' responses; null to omit it.
-    private string? _clusterTime = "1000000";
-
-    public WriteLimitTests() => _sender = new(RespondAsync, static _ => { }, TimeSpan.FromSeconds(10), _time);
+    public WriteLimitTests() =>
+        _client = new(new HttpClient(_nodes), LongTimeouts.Client with { BaseAddress = A.Uri, CombineRequests = true }, _time);
 
     [Theory]
-    [InlineData(null, "PUT 1002400")]
-    [InlineData(60_000, "PUT 1002400")]
-    [InlineData(2_000, "PUT 1001900")]
-    [InlineData(100, "PUT 1000090")]
-    public async Task First_write_asks_for_the_time_and_its_limit_ends_before_the_deadline(int? deadlineMs, string expected)
+    [InlineData(null, 1_002_400)]
+    [InlineData(60_000, 1_002_400)]
+    [InlineData(2_000, 1_001_900)]
+    [InlineData(100, 1_000_090)]
+    public async Task First_write_asks_for_the_time_and_its_limit_ends_before_the_deadline(int? deadlineMs, long expected)
     {
-        await SendAsync(Write(deadlineMs), A);
-
-        Assert.Equal(["GET ", expected], _sent);
+        Assert.Equal(expected, await LimitOfAsync(WriteAsync(deadlineMs)));
+        Assert.Equal(1, _nodes.ProbeCount);
     }
 
     [Fact]
-    public async Task Write_needs_no_extra_request_until_the_time_of_every_node_is_old()
+    public async Task Write_needs_no_extra_request_until_the_time_is_old()
     {
-        await SendAsync(KeyRequest.Read("key", ReadConsistency.Strong, quorum: null), A);
+        Assert.Null(await LimitOfAsync(_client.GetAsync<int>("key")));
         _time.Advance(TimeSpan.FromSeconds(7));
-        await SendAsync(Write(), B);
-        _time.Advance(ClusterClock.MaxReportAge);
-        await SendAsync(Write(), B);
+        Assert.Equal((1_009_400, 0), (await LimitOfAsync(WriteAsync()), _nodes.ProbeCount));
 
-        Assert.Equal(["GET ", "PUT 1009400", "GET ", "PUT 1002400"], _sent);
+        _time.Advance(ClusterClock.MaxReportAge);
+
+        Assert.Equal((1_002_400, 1), (await LimitOfAsync(WriteAsync()), _nodes.ProbeCount));
     }
 
     [Theory]
@@ -56,127 +50,98 @@ public sealed class WriteLimitTests : IDisposable
     [InlineData("-5")]
     public async Task Node_that_reports_no_time_is_asked_once_and_gets_no_limit(string? clusterTime)
     {
-        _clusterTime = clusterTime;
+        _nodes.ClusterTime = clusterTime;
 
-        await SendAsync(Write(), A);
-        await SendAsync(Write(), A);
-
-        Assert.Equal(["GET ", "PUT ", "PUT "], _sent);
+        Assert.Equal((null, null, 1), (await LimitOfAsync(WriteAsync()), await LimitOfAsync(WriteAsync()), _nodes.ProbeCount));
     }
 
     [Theory]
-    [InlineData("5000000", "PUT 5002400", "PUT 1002400")]
-    [InlineData(KeyApi.ClusterTimeUnknown, "PUT ", "PUT 1002400")]
-    [InlineData(null, "PUT 1002400", "PUT 1002400")]
-    public async Task Response_of_one_node_changes_only_the_limits_for_that_node(string? clusterTime, string atThatNode, string atOther)
+    [InlineData(true, 1_002_400L)]
+    [InlineData(false, null)]
+    public async Task Deletes_and_renewals_have_a_limit_once_the_upgrade_is_final(bool isFinal, long? expected)
     {
-        await SendAsync(Write(), B);
-        _clusterTime = clusterTime;
-        await SendAsync(Write(), A);
+        _nodes.IsUpgradeFinal = isFinal;
 
-        await SendAsync(Write(), A);
-        await SendAsync(Write(), B);
+        Assert.Equal(expected, await LimitOfAsync(_client.DeleteAsync("key")));
+        Assert.Equal(expected, await LimitOfAsync(_client.RenewAsync<int>("key", TimeSpan.FromHours(1))));
+        Assert.Equal(1_002_400, await LimitOfAsync(WriteAsync()));
+    }
 
-        Assert.Equal([atThatNode, atOther], _sent[^2..]);
+    [Theory]
+    [InlineData("5000000", 5_000_000L)]
+    [InlineData(KeyApi.ClusterTimeUnknown, null)]
+    [InlineData(null, 1_000_000L)]
+    public void Response_of_one_node_changes_only_the_time_for_that_node(string? clusterTime, long? atThatNode)
+    {
+        var clock = new ClusterClock(_time);
+        Record(B, "1000000");
+
+        Record(A, clusterTime);
+
+        Assert.Equal((atThatNode, 1_000_000), (clock.EstimateMs(A), clock.EstimateMs(B)));
+
+        void Record(NodeAddress node, string? time)
+        {
+            using var response = new HttpResponseMessage();
+            response.Headers.Add(KeyApi.ClusterTimeHeader, time is null ? [] : [time]);
+            clock.Record(node, response);
+        }
     }
 
     [Fact]
-    public async Task Coalesced_batch_has_the_earliest_limit_of_its_writes()
+    public async Task Combined_batch_has_the_earliest_limit_of_its_writes()
     {
-        await SendAsync(Write() with { Limit = null, CoalescedRequests = [Write(), Write(deadlineMs: 2_000), Write()] }, A);
+        var first = WriteAsync();
+        _ = Task.WhenAll(WriteAsync(), WriteAsync(deadlineMs: 2_000), WriteAsync());
 
-        Assert.Equal("PUT 1001900", _sent[^1]);
+        await LimitOfAsync(first);
+
+        Assert.Equal(1_001_900, (await _nodes.WaitForAsync(2)).NotAfterMs);
     }
 
     [Fact]
     public async Task Attempt_after_a_late_one_may_use_the_rest_of_the_timeout()
     {
-        await SendAsync(Write(), A);
-        var write = Write();
-        _clusterTime = "1003000";
-        await SendAsync(write, A);
+        var write = WriteAsync();
+        var late = await _nodes.WaitForAsync(1);
+        _nodes.ClusterTime = "1003000";
         _time.Advance(TimeSpan.FromSeconds(3));
 
-        await SendAsync(write, A);
+        late.Fail(503, ProblemTypes.TooLate);
 
-        Assert.Equal("PUT 1012900", _sent[^1]);
-    }
-
-    [Theory]
-    [InlineData(null, 2_500)]
-    [InlineData(500, 750)]
-    public async Task Abandoned_write_is_settled_when_its_attempt_has_ended(int? deadlineMs, int expectedMs)
-    {
-        var write = Write(deadlineMs);
-        await SendAsync(write, A);
-
-        await _call.CancelAsync();
-
-        Assert.Equal((true, expectedMs), (write.Limit!.IsOver, (int)write.Limit.TimeUntilSettled.TotalMilliseconds));
+        var retry = await _nodes.WaitForAsync(2);
+        Assert.Equal(1_000_000 + LongTimeouts.ClientTimeoutMs - 100, retry.NotAfterMs);
+        retry.Succeed();
+        await write.WithTimeoutAsync();
     }
 
     [Fact]
-    public async Task Abandoned_write_is_neither_retried_nor_sent_to_another_node()
+    public async Task Write_whose_request_for_the_time_fails_is_not_applied()
     {
-        var write = Write();
-        var writeCount = 0;
-        using var http = new HttpClient(new StubHandler(request =>
-        {
-            if (request.Method == HttpMethod.Get)
-            {
-                return new(HttpStatusCode.NotFound);
-            }
+        using var http = new HttpClient(
+            new InterceptingHandler((_, _) => Task.FromResult(ScriptedNodes.LoseResponse())) { InterceptsTimeProbes = true });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = A.Uri }, _time);
 
-            Interlocked.Increment(ref writeCount);
-            _call.Cancel();
-            throw new HttpRequestException(HttpRequestError.ResponseEnded);
-        }));
-        var client = new DaprDynamoClient(http, LongTimeouts.Client with { Nodes = [A.Uri.AbsoluteUri, B.Uri.AbsoluteUri] });
+        var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.DeleteAsync("key"));
 
-        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(
-            () => client.KeyConnection.SendIdempotentAsync(write, CancellationToken.None));
-
-        Assert.Equal((1, OperationOutcome.Unknown), (writeCount, failure.Outcome));
+        Assert.Equal(OperationOutcome.NotApplied, failure.Outcome);
     }
 
-    [Fact]
-    public async Task Node_is_reported_as_slow_as_soon_as_the_caller_gives_up()
+    public void Dispose() => _nodes.Dispose();
+
+    private Task<KeyResponse> WriteAsync(int? deadlineMs = null)
     {
-        var slow = new List<NodeAddress>();
-        var response = new TaskCompletionSource<HttpResponseMessage>();
-        var sender = new LimitedWriteSender((_, _, _) => response.Task, slow.Add, TimeSpan.FromSeconds(10), _time);
-        var attempt = sender.SendAsync(Write(), A, CancellationToken.None);
-
-        await _call.CancelAsync();
-
-        Assert.Equal([A], slow);
-        Assert.False(attempt.IsCompleted);
+        var write = KeyRequest.Overwrite("key", ValueJson.Serialize(1, ApiJson.Options), quorum: null, ValueExpiry.Never);
+        var deadline = deadlineMs is { } ms ? _time.GetUtcNow().AddMilliseconds(ms) : (DateTimeOffset?)null;
+        return _client.KeyConnection.SendIdempotentAsync(write with { Deadline = deadline }, CancellationToken.None);
     }
 
-    public void Dispose() => _call.Dispose();
-
-    private KeyRequest Write(int? deadlineMs = null)
+    /// <summary>Completes a call that has just sent its request.</summary>
+    private async Task<long?> LimitOfAsync(Task call)
     {
-        var callTime = deadlineMs is { } ms ? TimeSpan.FromMilliseconds(ms) : TimeSpan.MaxValue;
-        return KeyRequest.Overwrite("key", ValueJson.Serialize(1, ApiJson.Options), quorum: null, ValueExpiry.Never) with
-        {
-            Limit = new(TimeSpan.FromSeconds(2.5), callTime, _time, _call.Token),
-            StartedAt = _time.GetTimestamp(),
-        };
-    }
-
-    private async Task SendAsync(KeyRequest request, NodeAddress node) =>
-        (await _sender.SendAsync(request, node, CancellationToken.None)).Dispose();
-
-    private Task<HttpResponseMessage> RespondAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
-    {
-        _sent.Add($"{request.Method} {request.NotAfterMs?.ToString(CultureInfo.InvariantCulture)}");
-        var response = new HttpResponseMessage(HttpStatusCode.OK);
-        if (_clusterTime is not null && request.AsksForClusterTime)
-        {
-            response.Headers.Add(KeyApi.ClusterTimeHeader, _clusterTime);
-        }
-
-        return Task.FromResult(response);
+        var request = _nodes.Received.Single(static each => !each.Response.Task.IsCompleted);
+        request.Succeed();
+        await call.WithTimeoutAsync();
+        return request.NotAfterMs;
     }
 }

@@ -43,10 +43,19 @@ public partial class WireRequestTests
         List<string> expected = [];
         using var http = new HttpClient(new InterceptingHandler((request, _) =>
         {
+            if (ClusterTimeProbe.Matches(request))
+            {
+                return Task.FromResult(ClusterTimeProbe.CreateResponse());
+            }
+
             expected = HeadersOf(request);
             throw new NotSupportedException("The request is only inspected.");
-        }));
+        })
+        { InterceptsTimeProbes = true });
         var client = new DaprDynamoClient(http, new DaprDynamoClientOptions { BaseAddress = new("http://localhost") });
+
+        // Only the client's first requests ask for the cluster time.
+        await Assert.ThrowsAsync<NotSupportedException>(() => client.DeleteAsync("first"));
         await Assert.ThrowsAsync<NotSupportedException>(() => Kinds[kind].Send(client));
 
         var actual = Encoding.UTF8.GetString(Kinds[kind].Request).Split("\r\n").Skip(1).TakeWhile(line => line.Length > 0);
@@ -76,6 +85,6 @@ public partial class WireRequestTests
         return client.BatchAsync(batch);
     }
 
-    [GeneratedRegex("[0-9a-f]{32}")]
+    [GeneratedRegex("[0-9a-f]{32}|[0-9]{13}")]
     private static partial Regex RandomId();
 }

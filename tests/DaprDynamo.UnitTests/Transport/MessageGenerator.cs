@@ -166,8 +166,8 @@ internal sealed class MessageGenerator(ulong seed)
                 with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())), NotAfterMs = Small() },
             Id(),
             Echo()),
-        new CoordinateOperation(WriteKey.Delete(Key(), Quorum(), seen: null) with { NotAfterMs = Small() }, Id(), Echo()),
-        new CoordinateOperation(new ReadKey(Key(), Quorum()) { ExtendExpiryToMs = Small(), NotAfterMs = Small() }, Id(), Echo()),
+        new CoordinateOperation(WriteKey.Delete(Key(), Quorum(), seen: null) with { NotAfterMs = 1 + Small() }, Id(), Echo()),
+        new CoordinateOperation(new ReadKey(Key(), Quorum()) { ExtendExpiryToMs = Small(), NotAfterMs = 1 + Small() }, Id(), Echo()),
         new CoordinateOperation(
             new ReadKey(Key(), Quorum()) { IsLinearizable = true, NotAfterMs = Small(), MaxBlockedMs = Small() }, Id(), Echo()),
         new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },

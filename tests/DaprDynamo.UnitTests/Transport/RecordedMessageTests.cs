@@ -112,7 +112,8 @@ public class RecordedMessageTests
                 : (object)PeerResponse.Decode(BytesOf(Line(message))));
 
             Assert.Equal(written.Select(Line), read.Select(Line));
-            Assert.DoesNotContain(written, message => message is CoordinateOperation operation && !operation.Operation.IsLinearizable);
+            Assert.DoesNotContain(
+                written, message => message is CoordinateOperation { Operation: { IsLinearizable: false, NotAfterMs: 0 } });
         }
     }
 

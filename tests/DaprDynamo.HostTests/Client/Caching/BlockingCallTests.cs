@@ -33,7 +33,8 @@ public sealed class BlockingCallTests(CacheStore store) : IClassFixture<CacheSto
             Assert.Single(keys.GetAllElements());
         });
 
-        Assert.Equal(Enumerable.Repeat(false, 7), isPoolThread);
+        // The first request asks for the cluster time.
+        Assert.Equal(Enumerable.Repeat(false, 8), isPoolThread);
     }
 
     [Fact]
@@ -114,7 +115,7 @@ public sealed class BlockingCallTests(CacheStore store) : IClassFixture<CacheSto
         await AssertRoundTripAsync(http => http.ConfigurePrimaryHttpMessageHandler(
             () => new ObservingHandler(request => requests.Enqueue(request.Method)) { InnerHandler = new SocketsHttpHandler() }));
 
-        Assert.Equal([HttpMethod.Put, HttpMethod.Get], requests);
+        Assert.Equal([HttpMethod.Get, HttpMethod.Put, HttpMethod.Get], requests);
     }
 
     private static Task RunOnOwnThreadAsync(Action action) => Task.Factory

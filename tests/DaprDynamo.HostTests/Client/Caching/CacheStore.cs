@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Caching;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,7 +22,7 @@ public sealed class CacheStore : IAsyncLifetime
 
     internal Uri Address => _node!.Address;
 
-    /// <summary>Every request that an application has sent, such as <c>GET /v1/a</c>.</summary>
+    /// <summary>Every request that an application has sent, apart from its request for the time, such as <c>GET /v1/a</c>.</summary>
     internal ConcurrentQueue<string> Sent { get; } = new();
 
     /// <summary>Builds the services of an application that has a client and the given additional services.</summary>
@@ -87,7 +88,11 @@ public sealed class CacheStore : IAsyncLifetime
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            sent.Enqueue($"{request.Method} {request.RequestUri!.AbsolutePath}");
+            if (!ClusterTimeProbe.Matches(request))
+            {
+                sent.Enqueue($"{request.Method} {request.RequestUri!.AbsolutePath}");
+            }
+
             return base.SendAsync(request, cancellationToken);
         }
     }

@@ -129,7 +129,7 @@ public sealed class OutageTests : IDisposable
             await Cache.SetAsync("between", [1]);
         }
 
-        Assert.Equal(3, SentFor("between").Count);
+        Assert.Equal(3, _nodes.Sent.Count(static sent => sent == "n1 PUT"));
     }
 
     [Fact]

@@ -56,7 +56,7 @@ internal sealed class Trial(RecordingNode node) : IDisposable
 
     public SavedSettings Settings => new SettingsFile(Tool.SettingsPath).Read();
 
-    public IEnumerable<RecordedRequest> KeyRequests => RequestsTo("/v1");
+    public IEnumerable<RecordedRequest> KeyRequests => RequestsTo("/v1").Where(static request => !IsTimeProbe(request));
 
     public bool Has(string option) => Options.Contains(option, StringComparer.Ordinal);
 
@@ -145,4 +145,8 @@ internal sealed class Trial(RecordingNode node) : IDisposable
             return watch.IsCompleted;
         },
         () => "The watch printed no change.");
+
+    /// <summary>Whether the request is the read with which the client learns the cluster time before its first write.</summary>
+    private static bool IsTimeProbe(RecordedRequest request) =>
+        request.Method == "GET" && request.Query.Contains("quorum=1") && request.Header("If-None-Match") == "*";
 }

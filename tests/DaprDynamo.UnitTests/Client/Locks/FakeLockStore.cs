@@ -62,6 +62,11 @@ internal sealed class FakeLockStore(TimeProvider time) : HttpMessageHandler
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        if (ClusterTimeProbe.Matches(request))
+        {
+            return ClusterTimeProbe.CreateResponse();
+        }
+
         var query = HttpUtility.ParseQueryString(request.RequestUri!.Query);
         var kind = request.Method.Method switch
         {

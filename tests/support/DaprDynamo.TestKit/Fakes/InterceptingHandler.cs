@@ -7,6 +7,11 @@ namespace DaprDynamo.TestKit.Fakes;
 public sealed class InterceptingHandler(Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> intercept)
     : DelegatingHandler(new SocketsHttpHandler())
 {
+    /// <summary>Whether <c>intercept</c> also gets a <see cref="ClusterTimeProbe"/>. By default, that is forwarded.</summary>
+    public bool InterceptsTimeProbes { get; init; }
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-        intercept(request, () => base.SendAsync(request, cancellationToken));
+        ClusterTimeProbe.Matches(request) && !InterceptsTimeProbes
+            ? base.SendAsync(request, cancellationToken)
+            : intercept(request, () => base.SendAsync(request, cancellationToken));
 }

@@ -92,6 +92,11 @@ public sealed class ScriptedNodes : HttpMessageHandler
 
     private async Task<HttpResponseMessage> RespondAsync(string node, HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        if (ClusterTimeProbe.Matches(request))
+        {
+            return ClusterTimeProbe.CreateResponse();
+        }
+
         var isDiscovery = request.RequestUri!.AbsolutePath == KeyApi.NodesPath;
         if (isDiscovery)
         {

@@ -18,6 +18,11 @@ public sealed class StubHandler(Func<HttpRequestMessage, HttpResponseMessage> re
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        if (ClusterTimeProbe.Matches(request))
+        {
+            return Task.FromResult(ClusterTimeProbe.CreateResponse());
+        }
+
         var token = request.Headers.TryGetValues("dapr-api-token", out var values) ? $" with {string.Join('+', values)}" : "";
         lock (Sent)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.TestKit.Wire;
@@ -9,7 +10,7 @@ namespace DaprDynamo.TestKit.Wire;
 /// measure the cost that applications see. Send each built write only once: it contains an idempotency key, so the node would answer a
 /// second send with the stored outcome.
 /// </summary>
-public static class WireRequest
+public static partial class WireRequest
 {
     /// <summary>Builds a request for one key.</summary>
     /// <param name="json">The body; null for none.</param>
@@ -19,8 +20,9 @@ public static class WireRequest
     {
         ArgumentNullException.ThrowIfNull(query);
         var isOverwrite = query.Contains($"{KeyApi.OverwriteParameter}=true", StringComparison.Ordinal);
+        var isWrite = method != "GET" || query.Contains($"{KeyApi.TimeToLiveParameter}=", StringComparison.Ordinal);
         var isIdempotent = method != "GET" && (condition is not null || isOverwrite);
-        return Build(method, KeyApi.PathPrefix + Uri.EscapeDataString(key) + query, json, condition, isIdempotent);
+        return Build(method, KeyApi.PathPrefix + Uri.EscapeDataString(key) + query, json, condition, isIdempotent, isWrite);
     }
 
     /// <summary>Builds a batch request.</summary>
@@ -28,7 +30,7 @@ public static class WireRequest
     /// <param name="query">The query string, such as <c>?overwrite=true</c>.</param>
     /// <param name="header">A further header line; null for none.</param>
     public static byte[] ForBatch(string json, string query = "", string? header = null) =>
-        Build("POST", KeyApi.Path + query, json, header, isIdempotent: true);
+        Build("POST", KeyApi.Path + query, json, header, isIdempotent: true, isWrite: WriteInBatch().IsMatch(json));
 
     /// <summary>Builds a request for a page of keys.</summary>
     /// <param name="query">The query string, such as <c>?limit=1000</c>.</param>
@@ -43,7 +45,10 @@ public static class WireRequest
         "Accept: text/event-stream, application/problem+json",
         isIdempotent: false);
 
-    private static byte[] Build(string method, string target, string? json, string? header, bool isIdempotent)
+    [GeneratedRegex("\"(put|create|delete|patch)\":")]
+    private static partial Regex WriteInBatch();
+
+    private static byte[] Build(string method, string target, string? json, string? header, bool isIdempotent, bool isWrite = false)
     {
         var text = new StringBuilder();
         var culture = CultureInfo.InvariantCulture;
@@ -51,6 +56,12 @@ public static class WireRequest
         if (header is not null)
         {
             text.Append(header).Append("\r\n");
+        }
+
+        if (isWrite)
+        {
+            // A request may be built long before it is sent, so its limit is the year 2255.
+            text.Append(culture, $"{KeyApi.NotAfterHeader}: 9000000000000\r\n{KeyApi.ClusterTimeHeader}: {KeyApi.ClusterTimeQuery}\r\n");
         }
 
         if (isIdempotent)

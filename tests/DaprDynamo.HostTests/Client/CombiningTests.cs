@@ -6,6 +6,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Fakes;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -15,15 +16,15 @@ namespace DaprDynamo.HostTests.Client;
 /// A client that combines concurrent requests into batches, with a real node. Its clock stands still, so each test decides which requests
 /// share a batch.
 /// </summary>
-public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
+public sealed class CombiningTests : IClassFixture<RunningStore>, IDisposable
 {
     private const string BlockerKey = "blocker";
-    private const string LockedKey = "locked";
 
     private readonly FakeTimeProvider _time = new();
     private TaskCompletionSource _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<int> _batchSizes = new();
     private readonly string _key = Guid.NewGuid().ToString("N");
+    private readonly Uri _address;
     private readonly HttpClient _http;
     private readonly DaprDynamoClientOptions _options;
     private readonly DaprDynamoClient _client;
@@ -32,13 +33,15 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     // Receives the node's response to each batch, and returns the one that the client gets.
     private Func<HttpResponseMessage, CancellationToken, Task<HttpResponseMessage>> _alterResponse = (sent, _) => Task.FromResult(sent);
     private bool _rejectsSingleRequests;
+    private int _singleCount;
 
-    public CoalescingTests(RunningStore store)
+    public CombiningTests(RunningStore store)
     {
         _http = new(new Interceptor(this)) { Timeout = Timeout.InfiniteTimeSpan };
         _options = new() { BaseAddress = store.Address, TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds, CombineRequests = true };
         _client = new(_http, _options, _time);
         _other = store.Client();
+        _address = store.Address;
     }
 
     [Fact]
@@ -115,15 +118,15 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     {
         var blocker = BlockWritesAsync();
 
-        await _client.OverwriteAsync(_key, new string('v', RequestCoalescer.MaxValueSizeBytes));
-        var writes = Enumerable.Range(0, RequestCoalescer.MaxGroupSize).Select(index => _client.OverwriteAsync($"{_key}-{index}", 1));
+        await _client.OverwriteAsync(_key, new string('v', CombinedBatch.MaxValueSizeBytes));
+        var writes = Enumerable.Range(0, NodeQueue.MaxGroupSize).Select(index => _client.OverwriteAsync($"{_key}-{index}", 1));
         await Task.WhenAll(writes);
         var secondBlocker = BlockWritesAsync();
         var queued = Task.WhenAll(_client.OverwriteAsync(_key, 1), _client.OverwriteAsync(_key, 2));
-        _time.Advance(RequestCoalescer.MaxQueueTime);
+        _time.Advance(NodeQueue.MaxCombiningTime);
         await queued;
 
-        Assert.Equal([RequestCoalescer.MaxGroupSize, 2], _batchSizes);
+        Assert.Equal([NodeQueue.MaxGroupSize, 2], _batchSizes);
         await UnblockAsync(Task.WhenAll(blocker, secondBlocker));
     }
 
@@ -145,34 +148,43 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
-    public async Task Writes_of_a_stalled_batch_continue_alone_and_are_not_applied_twice()
+    public async Task Writes_of_a_stalled_batch_are_hedged_together_and_are_not_applied_twice()
     {
+        string[] nodes = [_address.AbsoluteUri, new UriBuilder(_address) { Host = "localhost" }.Uri.AbsoluteUri];
+        var client = new DaprDynamoClient(_http, _options with { BaseAddress = null, Nodes = nodes, ConfiguredNodesOnly = true }, _time);
         var executed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _alterResponse = async (response, cancellationToken) =>
         {
-            executed.SetResult();
-            await Task.Delay(Timeout.Infinite, cancellationToken);
+            await Task.Delay(executed.TrySetResult() ? Timeout.Infinite : 0, cancellationToken);
             return response;
         };
-        var blocker = BlockWritesAsync();
-        var overwrite = _client.OverwriteAsync(_key, "first");
-        var create = _client.TryCreateAsync(_key + "-new", 1);
-        await UnblockAsync(blocker);
+        var blocker = client.OverwriteAsync(BlockerKey, 0);
+        var keys = Enumerable.Range(0, NodeQueue.MaxGroupSize).Select(index => $"{_key}-{index}").ToList();
+        var writes = Task.WhenAll(keys.Select(key => client.TryCreateAsync(key, "first")));
         await executed.Task;
-        await _other.OverwriteAsync(_key, "later");
+        await UnblockAsync(blocker);
+        await _other.OverwriteAsync(keys[0], "later");
 
-        _time.Advance(HedgeDelay.MinWriteDelay);
+        await Poll.UntilAsync(
+            () =>
+            {
+                _time.Advance(NodeQueue.MaxCombiningTime * 5);
+                return writes.IsCompleted;
+            },
+            () => "The writes were not hedged.");
 
-        await overwrite;
-        Assert.True((await create).Created);
-        Assert.Equal("later", (await _other.GetAsync<string>(_key, ReadConsistency.Strong)).Value);
+        Assert.All(await writes, static write => Assert.True(write.Created));
+        Assert.Equal("later", (await _other.GetAsync<string>(keys[0], ReadConsistency.Strong)).Value);
+        Assert.Contains(_batchSizes.Skip(1), static size => size > 1);
     }
 
     [Theory]
-    [InlineData("""{"status":503,"type":"urn:daprdynamo:problem:no-majority"}""", OperationOutcome.NotApplied)]
-    [InlineData("""{"status":412,"type":"urn:daprdynamo:problem:condition-failed"}""", OperationOutcome.NotApplied)]
-    [InlineData("""{"status":504,"type":"urn:daprdynamo:problem:outcome-unknown"}""", OperationOutcome.Unknown)]
-    public async Task Write_without_a_complete_result_fails_alone_with_the_outcome_of_all_attempts(string result, OperationOutcome outcome)
+    [InlineData("""{"status":503,"type":"urn:daprdynamo:problem:no-majority"}""", ProblemTypes.NoMajority, OperationOutcome.NotApplied)]
+    [InlineData("""{"status":500,"type":"urn:daprdynamo:problem:internal"}""", ProblemTypes.Internal, OperationOutcome.Unknown)]
+    [InlineData("""{"status":423,"type":"urn:daprdynamo:problem:not-started"}""", ProblemTypes.Overloaded, OperationOutcome.NotApplied)]
+    [InlineData("""{"status":409,"type":"urn:daprdynamo:problem:already-exists"}""", ProblemTypes.Overloaded, OperationOutcome.NotApplied)]
+    public async Task Write_gets_its_own_failure_or_is_sent_alone_if_it_has_no_complete_result(
+        string result, string problemType, OperationOutcome outcome)
     {
         _alterResponse = async (response, cancellationToken) =>
         {
@@ -184,7 +196,8 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
 
         var (failing, other) = await SendTwoWritesWhileSingleRequestsFailAsync();
 
-        Assert.Equal(outcome, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => failing)).Outcome);
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => failing);
+        Assert.Equal((problemType, outcome), (failure.ProblemType, failure.Outcome));
         await other;
     }
 
@@ -202,58 +215,29 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
-    public async Task Invalid_write_of_a_lost_batch_fails_at_once_with_its_own_error()
+    public async Task Batch_that_an_overloaded_node_rejects_does_not_become_single_requests()
     {
-        _alterResponse = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
-        var blocker = BlockWritesAsync();
-        var invalid = _client.OverwriteAsync(_key, 1, quorum: 0);
-        var other = _client.OverwriteAsync(_key + "-other", 1);
+        _alterResponse = (_, _) => Task.FromResult(ScriptedNodes.Rejection(ProblemTypes.Overloaded));
 
-        await UnblockAsync(blocker);
+        var (first, second) = await SendTwoWritesWhileSingleRequestsFailAsync();
 
-        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => invalid);
-        Assert.Equal((ProblemTypes.BadQuorum, OperationOutcome.Unknown), (failure.ProblemType, failure.Outcome));
-        await other;
+        await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => first);
+        await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => second);
+        Assert.Equal(1, _singleCount);
     }
 
     [Fact]
-    public async Task Refused_batch_pauses_the_coalescing()
+    public async Task Requests_of_a_batch_that_a_policy_refuses_are_sent_alone()
     {
-        _alterResponse = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadRequest));
+        _alterResponse = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.Forbidden));
         var blocker = BlockWritesAsync();
         var writes = Task.WhenAll(_client.OverwriteAsync(_key, 1), _client.OverwriteAsync(_key, 2));
+
         await UnblockAsync(blocker);
+
         await writes;
-
-        await ReadConcurrentlyAsync(_key, _key, _key);
         Assert.Equal([2], _batchSizes);
-
-        _time.Advance(RequestCoalescer.PauseAfterRefusal);
-        await ReadConcurrentlyAsync(_key, _key, _key);
-        Assert.Equal([2, 3], _batchSizes);
-    }
-
-    [Fact]
-    public async Task Slow_key_is_sent_alone_for_a_while_and_the_keys_of_its_batch_are_not()
-    {
-        _alterResponse = (response, _) =>
-        {
-            _time.Advance(RequestCoalescer.MinSlowTime);
-            return Task.FromResult(response);
-        };
-        await _client.GetAsync<int>(_key);
-        await ReadConcurrentlyAsync(_key, LockedKey);
-        _alterResponse = (response, _) => Task.FromResult(response);
-
-        // Each key of the slow batch shows alone whether it was the cause.
-        await _client.GetAsync<int>(_key);
-        await _client.GetAsync<int>(LockedKey);
-        await ReadConcurrentlyAsync(_key, _key, LockedKey);
-        Assert.Equal([2, 2], _batchSizes);
-
-        _time.Advance(SlowKeys.Retention);
-        await ReadConcurrentlyAsync(_key, _key, LockedKey);
-        Assert.Equal([2, 2, 3], _batchSizes);
+        Assert.Equal(3, _singleCount);
     }
 
     [Fact]
@@ -289,7 +273,7 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
         var hasty = new DaprDynamoClient(_http, _options with { TimeoutMs = 1 }, router, _time);
         var blocker = patient.OverwriteAsync(BlockerKey, 0);
 
-        var queued = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => hasty.OverwriteAsync(_key + "-queued", 1));
+        var queued = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => hasty.OverwriteAsync(_key + "-queued", 1));
         using var cancellation = new CancellationTokenSource();
         var cancelled = patient.OverwriteAsync(_key, 1, cancellationToken: cancellation.Token);
         var other = patient.OverwriteAsync(_key + "-other", 1);
@@ -332,28 +316,27 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
         return blocker;
     }
 
-    private async Task ReadConcurrentlyAsync(params string[] keys)
-    {
-        var blocker = _client.GetAsync<int>(BlockerKey);
-        var reads = Task.WhenAll(keys.Select(key => _client.GetAsync<int>(key)));
-        await UnblockAsync(blocker);
-        await reads;
-    }
-
     private async Task<(Task First, Task Second)> SendTwoWritesWhileSingleRequestsFailAsync()
     {
-        var blocker = BlockWritesAsync();
+        // Unconditional writes, because the retries of others would wait for the clock.
+        var blocker = _client.DeleteAsync(BlockerKey);
         _rejectsSingleRequests = true;
-        (Task, Task) writes = (_client.TryCreateAsync(_key, 1), _client.TryCreateAsync(_key + "-other", 1));
+        (Task, Task) writes = (_client.CreateAsync(_key, 1), _client.CreateAsync(_key + "-other", 1));
         await UnblockAsync(blocker);
         return writes;
     }
 
-    private sealed class Interceptor(CoalescingTests test) : DelegatingHandler(new SocketsHttpHandler())
+    private sealed class Interceptor(CombiningTests test) : DelegatingHandler(new SocketsHttpHandler())
     {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var path = request.RequestUri!.AbsolutePath;
+            if (ClusterTimeProbe.Matches(request))
+            {
+                // Respond synchronously, so that a blocker has arrived when its call returns.
+                return ClusterTimeProbe.CreateResponse();
+            }
+
             if (path == KeyApi.Path)
             {
                 var body = await request.Content!.ReadAsStringAsync(cancellationToken);
@@ -362,13 +345,10 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
                 return await test._alterResponse(await base.SendAsync(request, cancellationToken), cancellationToken);
             }
 
+            Interlocked.Increment(ref test._singleCount);
             if (path == KeyApi.PathPrefix + BlockerKey)
             {
                 await test._unblocked.Task;
-            }
-            else if (path == KeyApi.PathPrefix + LockedKey && test._batchSizes.Count == 1)
-            {
-                test._time.Advance(HedgeDelay.MinReadDelay);
             }
             else if (test._rejectsSingleRequests)
             {
