@@ -172,7 +172,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, overload, pages, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes), RangesRun.CreateCommand(manyKeys, baseline),
-    ActorsRun.CreateCommand(), FairnessRun.CreateCommand(),
+    ActorsRun.CreateCommand(), FairnessRun.CreateCommand(), CallersRun.CreateCommand(threeNodes, roundSeconds),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };
