@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Simulation.Nodes;
@@ -105,6 +106,7 @@ internal sealed class ClientTransport(Simulator simulator, SimulatedCluster clus
         OperationsInFlight++;
         var isCompleted = false;
         var replicas = AgreedReplicas.Of(cluster, entry.Key);
+        var viewAtStart = cluster.Find(entry.NodeId)?.Engine?.Membership.Current;
         simulator.Schedule(timeout, null, () => End(null));
         return Answer;
 
@@ -128,9 +130,16 @@ internal sealed class ClientTransport(Simulator simulator, SimulatedCluster clus
 
             replicas = replicas.Intersect(AgreedReplicas.Of(cluster, entry.Key));
             var counting = entry.Operation is ReadKey ? replicas.Reading : replicas.Writing;
-            onCompleted(new Outcome(result, result.Responders.All(counting.Contains), replicas.IsChanging));
+            var isByPrimaries = result.Responders.All(counting.Contains) || IsReadOfOwnPrimaries(entry, result, viewAtStart);
+            onCompleted(new Outcome(result, isByPrimaries, replicas.IsChanging));
         }
     }
+
+    /// <summary>A quorum read has used no fallback if it asked the replicas of its coordinator's ring, whichever the others use.</summary>
+    private bool IsReadOfOwnPrimaries(HistoryEntry entry, OperationResult result, ClusterView? viewAtStart) =>
+        entry.Operation is ReadKey { IsLinearizable: false, ExtendExpiryToMs: 0 } && viewAtStart is { ReadPlacement.Members.IsEmpty: false }
+        && cluster.Find(entry.NodeId)?.Engine?.Membership.Current.RingStep == viewAtStart.RingStep
+        && result.Responders.All(viewAtStart.PreferenceListOf(entry.Key).ReplicaIds.Contains);
 
     private async Task ServeAsync(
         SimulatedNode node, SimulatedProcess process, HistoryEntry entry, TimeSpan? abandonAfter, Action<OperationResult> respond)

@@ -64,9 +64,10 @@ internal static class BugWorkloads
         InjectedBug.ClaimsToHaveCopied => Baseline(seed).WithSingleReplicaReads().WithSlowTransfers().With(OperatorAction.Leave),
 
         // Keep many reads in flight at the step of the ring change that redirects reads to the new owners. The leaving node learns of that
-        // step first, and the bug shows only if another node, which has not learned of it yet, reads from the leaving node.
-        InjectedBug.LetsGoAtSwitch =>
-            Baseline(seed).WithSingleReplicaReads(clients: 16, operations: 2_000).WithSlowTransfers().With(OperatorAction.Leave),
+        // step first, and the bug shows only if another node, which has not learned of it yet, reads from the leaving node. With
+        // strict quorums, that node would read from the new owner too.
+        InjectedBug.LetsGoAtSwitch => Baseline(seed).WithSingleReplicaReads(clients: 16, operations: 2_000).WithSloppyQuorum()
+            .WithSlowTransfers().With(OperatorAction.Leave),
         InjectedBug.AgreesToEveryChange => Baseline(seed).With(OperatorAction.Leave, everyMs: 50),
 
         // Grow the cluster from three to nine members while one node is paused. When that node resumes, it serves its queued requests with
