@@ -141,7 +141,7 @@ active proctype Client()
     atomic {
         Begin();
         votes = EmptyResponse(0) | EmptyResponse(1) | EmptyResponse(2) | EmptyResponse(3);
-        assert(!IsReadQuorum(votes, requestView));
+        assert(IsReadQuorum(votes, requestView) == false);
         coordinator = 0; requestView = 0; votes = 0
     }
 }
