@@ -61,7 +61,7 @@ internal sealed class EmittedStates(int minKeys)
     internal KeyChange? CreateEventIfChanged(Key key, PendingChange change, WatchedKey state)
     {
         var last = Find(key);
-        var next = last is not null && IsOlder(state.Record, last.Record) ? last.WithExpiryEvaluatedAt(state.ExpiryEvaluatedAt) : state;
+        var next = last is not null && IsOlder(state.Record, last.Record) ? last.ConfirmedBy(state) : state;
 
         // Emit no event if both the ETag and the causal context equal those of the last event. An equal ETag alone is not enough: the key
         // may have changed and changed back, and a client that read the value in between needs an event.

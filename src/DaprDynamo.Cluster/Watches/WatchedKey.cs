@@ -43,6 +43,7 @@ internal sealed class WatchedKey(
     internal bool IncludesExpiryAt(long expiresAtMs) =>
         expiresAtMs <= ExpiryEvaluatedAt.UnixTimeMs && Record.Siblings.Any(sibling => sibling.ExpiresAtMs == expiresAtMs);
 
-    /// <summary>Returns the same state with expiry evaluated at a later time.</summary>
-    internal WatchedKey WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, coverage, later);
+    /// <summary>Returns this state as confirmed by a later read that found nothing newer: at its time, with the wider coverage.</summary>
+    internal WatchedKey ConfirmedBy(WatchedKey later) =>
+        new(Record, digest, responders, later.Coverage > coverage ? later.Coverage : coverage, later.ExpiryEvaluatedAt);
 }
