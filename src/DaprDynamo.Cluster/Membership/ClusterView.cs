@@ -170,10 +170,10 @@ public sealed class ClusterView
         }
 
         var groups = ImmutableArray.Create(serving);
-        var oldOwners = Ring.OldRing.PreferenceListOf(partition).ReplicaIds;
-        var newOwners = Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
-        foreach (var group in (ImmutableArray<string>[])[oldOwners, newOwners])
+        foreach (var ring in (Placement[])[Ring.OldRing, .. Ring.PartialRings, Ring.NewRing])
         {
+            var group = ring.PreferenceListOf(partition).ReplicaIds;
+
             // Skip a replica set that repeats an earlier one, or is empty and so could never reach a quorum. The ring is empty before the
             // first member joins.
             if (!group.IsEmpty && !groups.Any(known => known.Length == group.Length && known.All(nodeId => group.Contains(nodeId))))

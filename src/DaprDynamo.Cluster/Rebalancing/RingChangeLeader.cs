@@ -70,8 +70,7 @@ internal sealed class RingChangeLeader(
         if (MustAbortRingChange(view, change, downOwners))
         {
             await PublishAsync(
-                view, change, RingPlans.AbortRingChange(change),
-                "ring change aborted, because members that must send or receive data are down");
+                view, [RingPlans.AbortRingChange(change)], "ring change aborted, because members that must send or receive data are down");
         }
         else if (approval.IsDenied)
         {
@@ -79,16 +78,15 @@ internal sealed class RingChangeLeader(
         }
         else if (isCopying)
         {
-            await PublishAsync(
-                view,
-                change,
-                RingPlans.SwitchReadsToNewOwners(change) with { OwnersThatMissedTransfer = downOwners },
-                DescribeSwitchToNewOwners(downOwners));
+            // The copy has filled the ring after all changes, so they switch together.
+            var switched = CopyingChangesIn(view)
+                .Select(copying => RingPlans.SwitchReadsToNewOwners(copying) with { OwnersThatMissedTransfer = downOwners });
+            await PublishAsync(view, [.. switched], DescribeSwitchToNewOwners(downOwners));
         }
         else
         {
             var finished = RingPlans.FinishRingChange(change);
-            await PublishAsync(view, change, finished, $"ring change completed; the member is {finished.State}");
+            await PublishAsync(view, [finished], $"ring change completed; the member is {finished.State}");
         }
 
         return StepResult.Done;
@@ -101,7 +99,7 @@ internal sealed class RingChangeLeader(
     internal Task CancelJoinAsync(ClusterView view, MemberRecord own)
     {
         _hasCancelledJoin = true;
-        return PublishAsync(view, own, RingPlans.CancelJoin(own), "join cancelled");
+        return PublishAsync(view, [RingPlans.CancelJoin(own)], "join cancelled");
     }
 
     private bool CanLeadRemoval(MemberRecord member) => member.NodeId == node.SelfId
@@ -118,25 +116,23 @@ internal sealed class RingChangeLeader(
         && (!downOwners.IsEmpty || barrier.IsMajorityUnavailable(view)
             || barrier.CheckCopySourcesAreUp(view).IsDenied || barrier.AreRemainingOwnersDown(view));
 
-    /// <summary>
-    /// Publishes the next version of the member record that describes a ring change, unless another leader has already advanced that
-    /// record.
-    /// </summary>
-    private async Task PublishAsync(ClusterView view, MemberRecord change, MemberRecord next, string description)
-    {
-        // Collect the member records to publish. If this step completes the replacement of a dead member, also publish that member's
-        // record, marked as removed.
-        ImmutableArray<MemberRecord> records = [next];
-        if (next is { RingChangePhase: ChangePhase.None, Replaces: { } deadId }
-            && view.Members.TryGetValue(deadId, out var dead) && RingPlans.MarkReplaced(dead, next) is { } replaced)
-        {
-            records = [next, replaced];
-        }
+    private static IEnumerable<MemberRecord> CopyingChangesIn(ClusterView view) =>
+        view.ChangingMembers.Where(record => record.RingChangePhase == ChangePhase.Copying);
 
-        var isPublished = await node.Members.UpdateMembersAsync(latest => latest.Members[change.NodeId] == change ? records : []);
+    /// <summary>Publishes the next versions of some of a view's member records, unless another leader has advanced one of them.</summary>
+    private async Task PublishAsync(ClusterView view, ImmutableArray<MemberRecord> steps, string description)
+    {
+        // A step that completes the replacement of a dead member also marks that member as removed.
+        var replaced =
+            from next in steps
+            where next is { RingChangePhase: ChangePhase.None, Replaces: not null } && view.Members.ContainsKey(next.Replaces)
+            select RingPlans.MarkReplaced(view.Members[next.Replaces!], next);
+        ImmutableArray<MemberRecord> records = [.. steps, .. replaced.OfType<MemberRecord>()];
+        var isPublished = await node.Members.UpdateMembersAsync(
+            latest => steps.All(next => latest.Members[next.NodeId] == view.Members[next.NodeId]) ? records : []);
         if (isPublished)
         {
-            node.Logger.LogInformation("{Member}: {Step}", change.NodeId, description);
+            node.Logger.LogInformation("{Member}: {Step}", string.Join(", ", steps.Select(next => next.NodeId)), description);
         }
     }
 
@@ -175,6 +171,12 @@ internal sealed class RingChangeLeader(
     /// <summary>Checks that reads may move to the new owners: the change is durable, and all data has been transferred.</summary>
     private Approval ApproveSwitchToNewOwners(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners)
     {
+        // Removals have one leader. Any other change is advanced only by its own member, which aborts it on learning of this one.
+        if (CopyingChangesIn(view).FirstOrDefault(other => other != change && !(other.IsRemoved && change.IsRemoved)) is { } rival)
+        {
+            return Approval.Denied($"The ring change of {rival.NodeId} must end first. If that node is down, start or remove it.");
+        }
+
         if (!change.IsRemovalForced && !barrier.IsRingPersistedByHalfOfMembers(view))
         {
             return Approval.Denied("More than half of the members failed to save the ring change. Their disks may be full.");

@@ -125,14 +125,16 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     }
 
     /// <summary>
-    /// Returns whether a running change must end before a proposed one starts. A change cannot be aborted after reads have switched. If it
-    /// then needs members that are down, it must admit the forced removal that lets it finish.
+    /// Returns whether a running change must end before a proposed one starts. The removal of a member that has a change in progress takes
+    /// that change's place, so it conflicts with none. A change cannot be aborted after reads have switched. If it then needs members that
+    /// are down, it must admit the forced removal that lets it finish.
     /// </summary>
     private bool ConflictsWith(ClusterView view, MemberRecord running, PrepareChange request)
     {
+        var isTakeover = view.ChangingMembers.Any(record => record.NodeId == request.Proposed.NodeId);
         var isStuck = running is { RingChangePhase: ChangePhase.Switched, IsRemoved: false }
             && (!RingChangeBarrier.IsMajority(view, IsAlive) || (MayBeRecoveringLeaver(running) && !IsAlive(request.Proposed.NodeId)));
-        return running.NodeId != request.Proposed.NodeId && !(isStuck && request.IsForced);
+        return !isTakeover && !(isStuck && request.IsForced);
     }
 
     /// <summary>

@@ -67,8 +67,7 @@ internal sealed class RingChangeProposer(
             proposed.NodeId, Describe(proposed), node.Members.Current.Ring.ReplicaMoves.MovedReplicaCount);
         return new RingChangeStarted(proposed.NodeId);
 
-        bool IsStillValid(ClusterView latest) => isCancelled?.Invoke() != true
-            && latest.RingEpoch == view.RingEpoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
+        bool IsStillValid(ClusterView latest) => isCancelled?.Invoke() != true && latest.RingEpoch == view.RingEpoch;
     }
 
     private List<string> SelectVoters(ClusterView planned) =>

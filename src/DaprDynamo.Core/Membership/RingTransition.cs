@@ -38,6 +38,12 @@ public sealed class RingTransition
     /// </summary>
     public PlacementChange ReplicaMoves { get; }
 
+    /// <summary>
+    /// The rings in which only some of the copying changes have finished; empty unless several are copying. Each can become the ring that
+    /// reads use, because the other changes can be aborted, and a leader that has not learned of them can switch.
+    /// </summary>
+    public ImmutableArray<Placement> PartialRings { get; private init; } = [];
+
     /// <summary>Whether a ring change is in progress.</summary>
     public bool IsChanging => !ReferenceEquals(OldRing, NewRing);
 
@@ -59,19 +65,18 @@ public sealed class RingTransition
         }
 
         var to = PlacementOf(_ => true);
-        if (records.All(record => record.RingChangePhase != ChangePhase.Switched))
-        {
-            return new(from, serving: from, to);
-        }
-
-        if (records.All(record => record.RingChangePhase != ChangePhase.Copying))
+        var copyingIds = records.Where(record => record.RingChangePhase == ChangePhase.Copying).Select(record => record.NodeId).ToList();
+        if (copyingIds.Count == 0)
         {
             return new(from, serving: to, to);
         }
 
-        // Build a third ring for reads, because several ring changes are in progress in different phases. This ring includes only the
-        // changes that have finished copying their data (the Switched phase).
-        return new(from, PlacementOf(record => record.RingChangePhase == ChangePhase.Switched), to);
+        var hasSwitched = records.Any(record => record.RingChangePhase == ChangePhase.Switched);
+        var partialSets = SubsetsOf(copyingIds.Order(StringComparer.Ordinal)).Where(ids => ids.Length > 0 && ids.Length < copyingIds.Count);
+        return new(from, serving: hasSwitched ? PlacementAfter([]) : from, to) { PartialRings = [.. partialSets.Select(PlacementAfter)] };
+
+        Placement PlacementAfter(string[] finishedIds) =>
+            PlacementOf(record => record.RingChangePhase == ChangePhase.Switched || finishedIds.Contains(record.NodeId));
 
         Placement PlacementOf(Func<MemberRecord, bool> isApplied) => Placement.Of(space, replicas, RingMembersOf(records, isApplied));
     }
@@ -116,6 +121,9 @@ public sealed class RingTransition
 
         return [.. tokens.Select(pair => new RingMember(pair.Key, pair.Value.Zone, ToTokens(pair.Value.Claims)))];
     }
+
+    private static IEnumerable<string[]> SubsetsOf(IEnumerable<string> nodeIds) => nodeIds.Aggregate(
+        (IEnumerable<string[]>)[[]], (subsets, nodeId) => [.. subsets, .. subsets.Select(subset => (string[])[.. subset, nodeId])]);
 
     private static bool IsInRing(MemberRecord record, Func<MemberRecord, bool> isChangeApplied) => record.State switch
     {
