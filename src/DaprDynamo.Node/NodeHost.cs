@@ -175,12 +175,12 @@ public static class NodeHost
         var services = routes.ServiceProvider;
         var clusterToken = new ClusterTokenFilter(services.GetRequiredService<NodeTokens>());
         var admin = routes.MapGroup(AdminPath).WithTags("Admin").AddEndpointFilter(clusterToken);
-        admin.AddEndpointFilter(services.GetRequiredService<AdminAuditFilter>()).AddEndpointFilterFactory(EmptyOptionFilter.Create);
+        admin.AddEndpointFilter(services.GetRequiredService<AdminAuditFilter>()).RejectUnknownOptions();
         services.GetRequiredService<AdminEndpoints>().Map(admin);
         services.GetRequiredService<RingChangeEndpoints>().Map(admin);
         services.GetRequiredService<LostRecordEndpoints>().Map(admin);
         var telemetry = routes.MapGroup(TelemetryPath).WithTags("Telemetry").AddEndpointFilter(clusterToken);
-        telemetry.AddEndpointFilterFactory(EmptyOptionFilter.Create);
+        telemetry.RejectUnknownOptions();
         services.GetRequiredService<TelemetryEndpoints>().Map(telemetry);
     }
 

@@ -18,6 +18,7 @@ internal static class ApiDocument
     /// <summary>The error responses that are documented for every operation that requires a token.</summary>
     private static readonly ApiResponse[] CommonErrors =
     [
+        new(400, "A query parameter or a body that this operation does not take"),
         new(401, "The token is missing or wrong"),
         new(403, "The token does not permit this operation, or the request is a cross-origin request that is not allowed"),
         new(500, "Internal error. Search the server's log for the trace ID"),

@@ -52,7 +52,8 @@ public static class KeyApiDescription
 
     private const string ConditionalWriteDescription = """
         With `If-Match` or `If-None-Match`, the write is a linearizable compare-and-swap: of several clients that send the same `ETag`,
-        at most one succeeds. A conditional write replaces all values, needs no clock, and requires a majority of the key's replicas.
+        at most one succeeds. A conditional write replaces all values, and requires a majority of the key's replicas. It rejects a
+        `clock`, as an overwrite does, unless `If-Match` has an ETag.
 
         A concurrent `POST` or `PUT` without a condition or `overwrite=true` adds a second value (a sibling). A `DELETE` without a clock
         is ordered with conditional writes and patches while a majority is healthy, and otherwise uses any nodes that it reaches.

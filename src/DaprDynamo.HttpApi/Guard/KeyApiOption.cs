@@ -29,14 +29,10 @@ public sealed record KeyApiOption(string Name)
     /// <summary>The endpoints that accept this option as a JSON property.</summary>
     public KeyEndpoint EndpointsAcceptingInJson { get; init; }
 
-    /// <summary>The endpoints that tolerate this option as a query parameter, but ignore it.</summary>
-    public KeyEndpoint EndpointsIgnoringInQuery { get; init; }
-
-    /// <summary>The endpoints that tolerate this option as an HTTP header, but ignore it.</summary>
-    public KeyEndpoint EndpointsIgnoringInHeader { get; init; }
-
-    /// <summary>The endpoints that accept this option as a JSON property, but ignore it.</summary>
-    public KeyEndpoint EndpointsIgnoringInJson { get; init; }
+    /// <summary>
+    /// The endpoints that do what the header asks for anyway. They accept it, because browsers and retry handlers add it on their own.
+    /// </summary>
+    public KeyEndpoint EndpointsSatisfyingHeader { get; init; }
 
     /// <summary>
     /// Whether HTTP clients send an unrelated header that has the same name as this option. Such a header is ignored instead of being
@@ -47,8 +43,8 @@ public sealed record KeyApiOption(string Name)
     /// <summary>Whether the option is a Boolean, so that <c>false</c> is the same as omitting it.</summary>
     public bool IsFlag { get; init; }
 
-    /// <summary>If the name belongs to responses only, the name of the option that a request uses instead; otherwise null.</summary>
-    public string? RequestOptionName { get; init; }
+    /// <summary>Other names for the same purpose. They are never accepted, but the error then points to this option.</summary>
+    public IReadOnlyList<string> Synonyms { get; init; } = [];
 
     /// <summary>Returns the endpoints on which the option takes effect if it is sent in the given part of the request.</summary>
     public KeyEndpoint EndpointsIn(OptionLocation location) => location switch
@@ -58,18 +54,9 @@ public sealed record KeyApiOption(string Name)
         _ => EndpointsAcceptingInJson,
     };
 
-    /// <summary>
-    /// Returns whether an endpoint accepts this option in the given location (query, header or JSON property). An option that the endpoint
-    /// deliberately ignores counts as accepted. If false, the endpoint must reject the request.
-    /// </summary>
-    public bool IsAccepted(KeyEndpoint endpoint, OptionLocation location)
-    {
-        var ignoring = location switch
-        {
-            OptionLocation.Header => EndpointsIgnoringInHeader,
-            OptionLocation.Property => EndpointsIgnoringInJson,
-            _ => EndpointsIgnoringInQuery,
-        };
-        return ((EndpointsIn(location) | ignoring) & endpoint) != 0;
-    }
+    /// <summary>Returns whether the option takes effect if an endpoint gets it in the given part of the request.</summary>
+    public bool IsAccepted(KeyEndpoint endpoint, OptionLocation location) => (EndpointsIn(location) & endpoint) != 0;
+
+    /// <summary>Returns the name that the option has in the given part of a request.</summary>
+    public string NameIn(OptionLocation location) => location == OptionLocation.Header ? HeaderName ?? Name : Name;
 }

@@ -21,6 +21,7 @@ internal sealed class BackupChangesEndpoint(
 {
     internal void Map(IEndpointRouteBuilder routes, IEndpointFilter access) =>
         routes.MapPost(KeyApi.BackupChangesPath, HandleAsync).AddEndpointFilter(access).WithTags("Nodes").WithName("readBackupChanges")
+            .RejectUnknownOptions([.. BackupRoundParser.Parameters.Select(static parameter => parameter.Name)])
             .Produces<BackupChangesResponse>().Produces(StatusCodes.Status400BadRequest).Produces(StatusCodes.Status503ServiceUnavailable)
             .WithSummary("Read the keys that have changed during a backup, and pause writes briefly to make it consistent")
             .AddOpenApiOperationTransformer(static (operation, _, _) =>

@@ -16,8 +16,8 @@ internal sealed class BackupReportEndpoint(LastBackup lastBackup, TimeProvider t
     private const int MaxAgeSeconds = 365 * 24 * 60 * 60;
 
     internal void Map(IEndpointRouteBuilder routes, IEndpointFilter access) =>
-        routes.MapPost(KeyApi.BackupsPath, HandleAsync).AddEndpointFilter(access).WithTags("Nodes").WithName("reportBackup")
-            .Produces(StatusCodes.Status204NoContent).Produces(StatusCodes.Status400BadRequest)
+        routes.MapPost(KeyApi.BackupsPath, HandleAsync).AddEndpointFilter(access).RejectUnknownOptions().WithTags("Nodes")
+            .WithName("reportBackup").Produces(StatusCodes.Status204NoContent).Produces(StatusCodes.Status400BadRequest)
             .Produces(StatusCodes.Status403Forbidden).Produces(StatusCodes.Status507InsufficientStorage)
             .WithSummary("Report a complete backup of all keys, for monitoring. 'ageSeconds' is the time since it began");
 

@@ -18,7 +18,7 @@ internal sealed class NodesEndpoint(RunningNode running)
     private CachedResponse? _cachedResponse;
 
     internal void Map(IEndpointRouteBuilder routes, IEndpointFilter access) =>
-        routes.MapGet(KeyApi.NodesPath, Handle).AddEndpointFilter(access).WithTags("Nodes").WithName("getNodes")
+        routes.MapGet(KeyApi.NodesPath, Handle).AddEndpointFilter(access).RejectUnknownOptions().WithTags("Nodes").WithName("getNodes")
             .Produces<NodesResponse>().Produces(StatusCodes.Status304NotModified).Produces(StatusCodes.Status503ServiceUnavailable)
             .WithSummary("List the nodes and the replicas of each partition");
 

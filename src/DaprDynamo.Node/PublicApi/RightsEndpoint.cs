@@ -10,7 +10,7 @@ internal static class RightsEndpoint
 {
     internal static void Map(IEndpointRouteBuilder routes, PublicAccess access) =>
         routes.MapGet(KeyApi.RightsPath, (HttpContext context) => Handle(context, access)).WithTags("Nodes").WithName("getRights")
-            .Produces<RightsResponse>().WithSummary("List the key prefixes that the token may read and write");
+            .RejectUnknownOptions().Produces<RightsResponse>().WithSummary("List the key prefixes that the token may read and write");
 
     private static IResult Handle(HttpContext context, PublicAccess access) =>
         access.FindRights(context) is { } rights ? Results.Ok(rights.Describe()) : new ProblemResult(access.Unauthorized);

@@ -1,9 +1,10 @@
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.PublicApi.Problems;
 
-/// <summary>Builds the error for an option that was sent in the wrong place. The message says where the option belongs.</summary>
+/// <summary>Builds the error for a name that a route does not take. The message says what the client may have meant.</summary>
 internal static class OptionProblems
 {
     private const int MaxQuotedLength = 40;
@@ -27,21 +28,58 @@ internal static class OptionProblems
         (KeyEndpoint.BatchCheck, "a transaction's 'check'"),
     ];
 
-    /// <summary>Creates the error for an option that was sent to the wrong endpoint, or in the wrong part of the request.</summary>
-    /// <param name="name">Its name as the client spelled it.</param>
-    /// <param name="endpoint">The endpoint that received it.</param>
+    /// <summary>Creates the error for an unknown name, or for an option at the wrong endpoint or in the wrong place.</summary>
+    /// <param name="name">The name as the client spelled it.</param>
+    /// <param name="endpoint">The endpoint that received it; <see cref="KeyEndpoint.None"/> for a route outside the key API.</param>
     /// <param name="location">The part of the request that carried it.</param>
-    internal static Problem Misplaced(KeyApiOption option, string name, KeyEndpoint endpoint, OptionLocation location)
+    internal static Problem NotAccepted(string name, KeyEndpoint endpoint, OptionLocation location)
     {
-        var type = option.Name is KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch
+        if (endpoint == KeyEndpoint.None)
+        {
+            return Create(ProblemTypes.BadRequest, name, location, "this route", "It takes no body.");
+        }
+
+        var option = KeyApiOptions.Find(name);
+        var type = option?.Name is KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch
             ? ProblemTypes.UnknownPrecondition
             : ProblemTypes.BadRequest;
-        var detail = $"'{name}' is not valid as a {DisplayNameOfLocation(location)} of {NameOf(endpoint)}. {AdviceFor(option, endpoint)}";
-        return new(StatusCodes.Status400BadRequest, type, $"{detail} Nothing was changed.");
+        return Create(type, name, location, NameOf(endpoint), option is null ? AdviceFor(name, endpoint) : AdviceFor(option, endpoint));
+    }
+
+    /// <summary>Creates the error for an unknown query parameter of a route outside the key API.</summary>
+    internal static Problem UnknownParameter(string name, IEnumerable<string> valid)
+    {
+        var nearest = valid.MinBy(each => DistanceBetween(name, each));
+        var advice = nearest is null ? "It takes no parameters." : $"The nearest valid option is the query parameter '{nearest}'.";
+        return Create(ProblemTypes.BadRequest, name, OptionLocation.Query, "this route", advice);
     }
 
     /// <summary>Quotes a name that a client sent. A long one is shortened, so that the response stays small.</summary>
     internal static string Quote(string name) => name.Length > MaxQuotedLength ? $"'{name[..MaxQuotedLength]}...'" : $"'{name}'";
+
+    private static Problem Create(string type, string name, OptionLocation location, string route, string advice) => new(
+        StatusCodes.Status400BadRequest,
+        type,
+        $"{Quote(name)} is not valid as a {DisplayNameOfLocation(location)} of {route}. {advice} Nothing was changed.");
+
+    /// <summary>A name that shortens or extends a valid one, such as <c>dry</c> or <c>ttlInSeconds</c>, is as near as a typo.</summary>
+    private static int DistanceBetween(string sent, string valid)
+    {
+        var isPart =
+            sent.StartsWith(valid, StringComparison.OrdinalIgnoreCase) || valid.StartsWith(sent, StringComparison.OrdinalIgnoreCase);
+        return isPart ? 1 : EditDistance.Between(sent[..Math.Min(sent.Length, MaxQuotedLength)], valid);
+    }
+
+    private static string AdviceFor(string unknown, KeyEndpoint endpoint)
+    {
+        var valid =
+            from option in KeyApiOptions.All
+            from location in Enum.GetValues<OptionLocation>()
+            where option.IsAccepted(endpoint, location)
+            select (Option: option, Location: location);
+        var nearest = valid.MinBy(each => DistanceBetween(unknown, each.Option.Name));
+        return $"The nearest valid option is {Describe(nearest.Option, nearest.Location)}.";
+    }
 
     /// <summary>
     /// Returns advice on where a misplaced option belongs. The advice names the first of these places that accepts the option: another part
@@ -49,11 +87,6 @@ internal static class OptionProblems
     /// </summary>
     private static string AdviceFor(KeyApiOption option, KeyEndpoint endpoint)
     {
-        if (option.RequestOptionName is { } name && KeyApiOptions.Find(name) is { } meant)
-        {
-            return $"Only responses have '{option.Name}'; requests use '{name}'. {AdviceFor(meant, endpoint)}";
-        }
-
         var locations = Enum.GetValues<OptionLocation>();
         var here = locations.Where(location => option.EndpointsIn(location).HasFlag(endpoint)).ToList();
         if (here.Count > 0)
@@ -67,13 +100,12 @@ internal static class OptionProblems
         }
 
         var elsewhere = locations.Where(location => option.EndpointsIn(location) != KeyEndpoint.None)
-            .Select(location => $"as {Describe(option, location)} of {NameOf(option.EndpointsIn(location))}")
-            .ToList();
-        return elsewhere.Count > 0 ? $"It is valid only {string.Join("; or ", elsewhere)}." : "No request supports it.";
+            .Select(location => $"as {Describe(option, location)} of {NameOf(option.EndpointsIn(location))}");
+        return $"It is valid only {string.Join("; or ", elsewhere)}.";
     }
 
     private static string Describe(KeyApiOption option, OptionLocation location) =>
-        $"the {DisplayNameOfLocation(location)} '{(location == OptionLocation.Header ? option.HeaderName : option.Name)}'";
+        $"the {DisplayNameOfLocation(location)} '{option.NameIn(location)}'";
 
     private static string DisplayNameOfLocation(OptionLocation location) => location switch
     {

@@ -25,14 +25,8 @@ internal static class PatchProblems
     internal static Problem InitialTimeToLiveWithoutCreate { get; } = Problem.BadRequest(
         "'initialTtl' applies only if the patch creates the key. Add 'create=true', or in a batch 'createIfMissing'.");
 
-    internal static Problem OptionOfWholeBatch { get; } = Problem.BadRequest(
-        "'create' and 'initialTtl' do not apply to a whole batch. Set 'createIfMissing' and 'initialTtl' on each patch.");
-
     internal static Problem TooManyIncrements { get; } =
         Malformed($"A transaction can have at most {Patch.MaxIncrements} increments on one key.");
-
-    internal static Problem UnknownParameter(string name) => Problem.BadRequest(
-        $"Unknown query parameter {OptionProblems.Quote(name)}. A patch takes 'create', 'ttl', 'initialTtl', 'quorum' and 'encoding'.");
 
     internal static Problem Malformed(string detail) => new(400, ProblemTypes.BadPatch, detail);
 

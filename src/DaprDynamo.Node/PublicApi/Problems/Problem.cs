@@ -112,7 +112,11 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         "The body must be uncompressed UTF-8 JSON, sent with 'Content-Type: application/json'.");
 
     internal static Problem UnexpectedBody { get; } = BadRequest(
-        "GET and DELETE take no body. Send options as query parameters or headers. Nothing was changed.");
+        "This route takes no body. Send options as query parameters or headers. Nothing was changed.");
+
+    internal static Problem ClockWithoutEffect { get; } = BadRequest(
+        "'clock' cannot protect later values from an overwrite, a transaction or a conditional write, which replace all values. "
+        + "Send the clock alone, or the key's ETag as 'If-Match' ('ifMatch' in a batch). Nothing was changed.");
 
     internal static Problem IncompleteRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 

@@ -27,12 +27,6 @@ internal static class BackupRoundParser
             return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
         }
 
-        var names = Parameters.Select(static parameter => parameter.Name);
-        if (parameters.Keys.Except(names, StringComparer.OrdinalIgnoreCase).Any() || request.ContentLength > 0)
-        {
-            return (null, Problem.BadRequest("This route takes no body, and only the parameters 'prefix', 'from', 'upTo' and 'pause'."));
-        }
-
         var (parsed, problem) = Parse(parameters);
 
         // Every round needs the right to pause, so that a caller without it learns that before it has listed all keys.

@@ -62,11 +62,9 @@ internal static class BatchBody
         _ => throw new JsonException("'atomic' must be true or false."),
     };
 
-    private static string DescribeUnexpectedProperty(string name) => KeyApiOptions.Find(name) switch
-    {
-        { } option when option.Name == name => OptionProblems.Misplaced(option, name, KeyEndpoint.Batch, OptionLocation.Property).Detail,
-        _ => $"Unknown property {OptionProblems.Quote(name)}. The body of a batch can contain only 'operations' and 'atomic'.",
-    };
+    private static string DescribeUnexpectedProperty(string name) => KeyApiOptions.Find(name) is null
+        ? $"Unknown property {OptionProblems.Quote(name)}. The body of a batch can contain only 'operations' and 'atomic'."
+        : OptionProblems.NotAccepted(name, KeyEndpoint.Batch, OptionLocation.Property).Detail;
 
     private static List<BatchItem> ReadItems(ref Utf8JsonReader reader)
     {

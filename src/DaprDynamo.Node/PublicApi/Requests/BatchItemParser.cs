@@ -47,7 +47,7 @@ internal sealed class BatchItemParser
     };
 
     // The names of the operation's JSON properties that have been read so far, to detect duplicates. The list stays short whatever a client
-    // sends, because parsing stops at the first unknown or duplicate name.
+    // sends, because it holds only verbs and options, and parsing stops at the first duplicate.
     private readonly List<string> _seenPropertyNames = new(capacity: 4);
     private readonly List<KeyApiOption> _specifiedOptions = [];
 
@@ -101,15 +101,21 @@ internal sealed class BatchItemParser
     {
         if (_read.Verb is not { } verb)
         {
+            var unknown = _read.UnknownName is null ? "" : $"Unknown property {OptionProblems.Quote(_read.UnknownName)}. ";
             return Invalid(Problem.BadRequest(
-                "Each operation must have a 'get', 'put', 'create', 'patch', 'delete' or 'check' property that holds the key."));
+                $"{unknown}Each operation must have a 'get', 'put', 'create', 'patch', 'delete' or 'check' property that holds the key."));
+        }
+
+        if (_read.UnknownName is { } name)
+        {
+            return Invalid(OptionProblems.NotAccepted(name, verb.Endpoint, OptionLocation.Property));
         }
 
         foreach (var option in _specifiedOptions)
         {
             if (!option.IsAccepted(verb.Endpoint, OptionLocation.Property))
             {
-                return Invalid(OptionProblems.Misplaced(option, option.Name, verb.Endpoint, OptionLocation.Property));
+                return Invalid(OptionProblems.NotAccepted(option.Name, verb.Endpoint, OptionLocation.Property));
             }
         }
 
@@ -132,23 +138,26 @@ internal sealed class BatchItemParser
             return Problem.BadRequest($"Duplicate property '{name}'.");
         }
 
-        _seenPropertyNames.Add(name);
         if (Verbs.TryGetValue(name, out var verb))
         {
+            _seenPropertyNames.Add(name);
             return ReadKey(verb, ref reader);
         }
 
         var option = KeyApiOptions.Find(name);
         if (option?.Name != name)
         {
-            var suggestion = option is null ? "" : $" Did you mean '{option.Name}'?";
-            return Problem.BadRequest($"Unknown property {OptionProblems.Quote(name)}.{suggestion}");
+            // Continue, because the advice depends on the verb.
+            _read.UnknownName ??= name;
+            return null;
         }
+
+        _seenPropertyNames.Add(name);
 
         // Treat null as "not set" except for the value, the clock and the conditions. A null clock or condition is usually a variable that
         // was never set, and ignoring it could delete values that the client has not seen.
         var canBeUnset = name is not (KeyApiOptions.Value or KeyApi.ClockParameter or KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch);
-        var isUnset = canBeUnset && OptionValidator.IsUnset(option, reader.TokenType);
+        var isUnset = canBeUnset && (reader.TokenType == JsonTokenType.Null || (option.IsFlag && reader.TokenType == JsonTokenType.False));
         if (!isUnset)
         {
             _specifiedOptions.Add(option);
@@ -258,6 +267,7 @@ internal sealed class BatchItemParser
     private struct Fields
     {
         internal BatchVerb? Verb;
+        internal string? UnknownName;
         internal Key? Key;
         internal ReadOnlyMemory<byte>? Value;
         internal PatchFormat? PatchFormat;

@@ -63,12 +63,6 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
-            if (items.Any(static item => HttpMethods.IsPatch(item.Method)) && context.Request.Query.Keys.Any(IsOptionOfPatch))
-            {
-                // Reject a patch's options in the batch's query string. A batch without patches still ignores them, as in earlier releases.
-                return (null, PatchProblems.OptionOfWholeBatch);
-            }
-
             return (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
@@ -110,9 +104,6 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
         static ulong IdOf(BatchPart part) => (part.Parsed?.Operation as WriteKey)?.IdempotencyIdentity.Id ?? 0;
     }
-
-    private static bool IsOptionOfPatch(string name) =>
-        KeyApiOptions.Find(name)?.Name is PatchApi.CreateParameter or KeyApiOptions.CreateIfMissing or PatchApi.InitialTimeToLiveParameter;
 
     /// <summary>
     /// Validates one operation of a batch, and converts it for the engine. A write without its own idempotency key uses that of the batch.

@@ -74,8 +74,8 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             }
 
             var body = patchFormat is { } format ? WriteBody.ParsePatch(bytes, format) : WriteBody.Parse(bytes, endpoint);
-            return body.MisplacedOptionProblem is { } misplaced
-                ? (null, misplaced)
+            return body.Problem is { } notAccepted
+                ? (null, notAccepted)
                 : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)

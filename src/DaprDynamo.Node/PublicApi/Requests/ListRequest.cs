@@ -17,8 +17,6 @@ internal sealed record ListRequest(ScanRange Range)
         "Missing parameter 'prefix'. Specify the prefix of the keys to delete.");
     private static readonly Problem InvertedBounds = Problem.BadRequest(
         "'start' must not be above 'end', even in a reversed list. Keys sort by their UTF-8 bytes.");
-    private static readonly Problem UnknownWatchParameter = Problem.BadRequest(
-        "A watch accepts only the parameters 'prefix' and 'from'. To list keys, omit 'Accept: text/event-stream'.");
 
     /// <summary>The text that ends a folder's name; null to list every key.</summary>
     internal Key? Delimiter { get; private init; }
@@ -57,11 +55,6 @@ internal sealed record ListRequest(ScanRange Range)
         if (!TryReadParameters(request.QueryString.Value, out var parameters, out var repeated))
         {
             return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
-        }
-
-        if (CheckParameterNames(parameters, endpoint) is { } unknown)
-        {
-            return (null, unknown);
         }
 
         if (!QueryOptions.TryRead(request, endpoint, out var options, out var problem))
@@ -210,28 +203,6 @@ internal sealed record ListRequest(ScanRange Range)
     };
 
     /// <summary>
-    /// Returns an error if a watch or a delete by prefix has an unknown query parameter; otherwise null. A list request ignores unknown
-    /// parameters. A delete must not, because the parameter could be a filter that was meant to protect some keys.
-    /// </summary>
-    private static Problem? CheckParameterNames(Dictionary<string, string> parameters, KeyEndpoint endpoint)
-    {
-        if (endpoint == KeyEndpoint.List)
-        {
-            return null;
-        }
-
-        var valid = KeyApiOptions.All.Where(option => option.EndpointsAcceptingInQuery.HasFlag(endpoint));
-        return OptionValidator.FindUnknownParameter(parameters.Keys, valid) switch
-        {
-            null => null,
-            _ when endpoint == KeyEndpoint.Watch => UnknownWatchParameter,
-            var name => Problem.BadRequest(
-                $"Unknown parameter {OptionProblems.Quote(name)}. Nothing was deleted. "
-                + "The valid parameters are 'prefix', 'start', 'end', 'after', 'dryRun', 'quorum' and 'consistency'."),
-        };
-    }
-
-    /// <summary>
     /// Splits a query string and leaves the values encoded. ASP.NET Core's parser tolerates invalid percent-encoding, which would select
     /// other keys than the client meant.
     /// </summary>
@@ -244,7 +215,8 @@ internal sealed record ListRequest(ScanRange Range)
         {
             var parts = parameter.Split('=', 2);
             var name = Uri.UnescapeDataString(parts[0]);
-            if (!parameters.TryAdd(name, parts is [_, var value] ? value : ""))
+            var isNew = parameters.TryAdd(name, parts is [_, var value] ? value : "");
+            if (!isNew && name != OptionValidator.CacheBuster)
             {
                 repeated = name;
                 return false;

@@ -96,6 +96,12 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             clock = isCreate ? null : clock;
         }
 
+        // A linearizable write replaces all values, so only an ETag keeps it from removing one that the clock does not cover.
+        if (clock is not null && write is { IsLinearizable: true, Expected.IfMatchTags.IsEmpty: true })
+        {
+            return (null, Problem.ClockWithoutEffect);
+        }
+
         VersionVector? seen = null;
         if (clock is not null && clocks.Decode(write.Key, clock, out seen) is { } rejection)
         {

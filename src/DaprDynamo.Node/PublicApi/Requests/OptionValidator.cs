@@ -4,20 +4,21 @@ using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
-using Microsoft.Extensions.Primitives;
+using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>
-/// Rejects a known option that was sent where <see cref="KeyApiOptions"/> does not allow it. Ignoring the option would execute something
-/// other than what the client asked for, such as a real delete for a dry run. Unknown names are checked only for patches.
+/// Rejects every query parameter and body that <see cref="KeyApiOptions"/> does not list for an endpoint. Ignoring one would execute
+/// something other than what the client asked for, such as a real delete for a dry run. Proxies and browsers add headers, so only those
+/// that name an option are checked.
 /// </summary>
 internal static class OptionValidator
 {
-    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxAnswerDepth };
+    /// <summary>The query parameter that libraries such as jQuery add to bypass caches. Every route ignores it.</summary>
+    internal const string CacheBuster = "_";
 
-    /// <summary>Checks that every known option in the query string and the headers is allowed there for this endpoint.</summary>
-    /// <returns>The problem; null if no query parameter or header is misplaced.</returns>
+    /// <returns>The problem; null if the endpoint takes all query parameters, and all headers that name an option.</returns>
     internal static Problem? CheckQueryAndHeaders(HttpRequest request, KeyEndpoint endpoint)
     {
         if (RequestLimits.IsHeaderInvalid(request))
@@ -29,79 +30,42 @@ internal static class OptionValidator
         {
             if (KeyApiOptions.Find(name) is { } option && !IsAcceptedAsHeader(option, name, endpoint))
             {
-                return OptionProblems.Misplaced(option, name, endpoint, OptionLocation.Header);
+                return OptionProblems.NotAccepted(name, endpoint, OptionLocation.Header);
             }
         }
 
         foreach (var parameter in new QueryStringEnumerable(request.QueryString.Value))
         {
-            if (KeyApiOptions.Find(parameter.DecodeName().Span) is not { } option || option.IsAccepted(endpoint, OptionLocation.Query))
+            var name = parameter.DecodeName().Span;
+            if (!IsAcceptedInQuery(name, endpoint))
             {
-                continue;
-            }
-
-            // Use HttpRequest.Query only now, because it copies the whole query into a dictionary.
-            var name = parameter.DecodeName().ToString();
-            if (!option.IsFlag || !IsFalse(request.Query[name]))
-            {
-                return OptionProblems.Misplaced(option, name, endpoint, OptionLocation.Query);
+                return OptionProblems.NotAccepted(name.ToString(), endpoint, OptionLocation.Query);
             }
         }
 
-        // Reject unknown parameters of a patch, where an ignored "max" or "initial_ttl" would lift a limit. Older endpoints must keep
-        // ignoring unknown names.
-        return endpoint == KeyEndpoint.Patch && FindUnknownParameter(request.Query.Keys, KeyApiOptions.All) is { } unknown
-            ? PatchProblems.UnknownParameter(unknown)
-            : null;
+        return null;
     }
 
-    /// <returns>Null if each name is that of a known option.</returns>
-    internal static string? FindUnknownParameter(IEnumerable<string> names, IEnumerable<KeyApiOption> known) =>
-        names.Except(known.Select(static option => option.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
+    /// <summary>Checks a request to an endpoint of the key API that takes no body.</summary>
+    /// <returns>The problem; null if the endpoint honors all of the request.</returns>
+    internal static ValueTask<Problem?> CheckRequestThatTakesNoBodyAsync(
+        HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies) =>
+        CheckQueryAndHeaders(request, endpoint) is { } problem ? new(problem) : CheckEmptyBodyAsync(request, endpoint, bodies);
 
-    /// <summary>Checks one property of a request body.</summary>
-    /// <param name="value">The first token of the property's value.</param>
-    /// <returns>The problem; null if the property is not a misplaced option.</returns>
-    internal static Problem? CheckProperty(string name, JsonTokenType value, KeyEndpoint endpoint) =>
-        KeyApiOptions.Find(name) is { } option && !IsUnset(option, value) && !option.IsAccepted(endpoint, OptionLocation.Property)
-            ? OptionProblems.Misplaced(option, name, endpoint, OptionLocation.Property)
-            : null;
-
-    /// <summary>
-    /// Returns whether an option's JSON value means "not set": null, or false for a flag. Serializers write such values for properties that
-    /// were never assigned.
-    /// </summary>
-    internal static bool IsUnset(KeyApiOption option, JsonTokenType value) =>
-        value == JsonTokenType.Null || (option.IsFlag && value == JsonTokenType.False);
-
-    /// <summary>
-    /// Checks a request to an endpoint that takes no body. A body is tolerated, because some HTTP libraries always send <c>{}</c> or
-    /// <c>null</c>. It must be JSON without options, whatever its content type: anything else could hide a condition.
-    /// </summary>
-    /// <returns>The problem; null if no option is misplaced.</returns>
-    internal static async ValueTask<Problem?> CheckRequestThatTakesNoBodyAsync(
-        HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies)
+    /// <summary>Checks that a request has no body, apart from the <c>{}</c> or <c>null</c> that some HTTP libraries always send.</summary>
+    /// <param name="endpoint"><see cref="KeyEndpoint.None"/> for a route outside the key API.</param>
+    /// <returns>The problem; null if the body says nothing.</returns>
+    internal static async ValueTask<Problem?> CheckEmptyBodyAsync(HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies)
     {
-        if (CheckQueryAndHeaders(request, endpoint) is { } misplaced)
-        {
-            return misplaced;
-        }
-
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: true })
         {
             return null;
         }
 
         var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAndReleaseReservationAsync(request));
-        if (body is null)
-        {
-            return problem;
-        }
-
         try
         {
-            var json = JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8);
-            return json.IsEmpty ? null : CheckJsonBodyProperties(json, endpoint);
+            return body is null ? problem : CheckEmptyJson(JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8), endpoint);
         }
         catch (JsonException)
         {
@@ -109,43 +73,40 @@ internal static class OptionValidator
         }
     }
 
-    /// <summary>
-    /// Returns whether a query parameter's value is <c>false</c>. Case is ignored, because Python and .NET format it as <c>False</c>.
-    /// </summary>
-    internal static bool IsFalse(StringValues text) => string.Equals(text, bool.FalseString, StringComparison.OrdinalIgnoreCase);
+    private static Problem? CheckEmptyJson(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
+    {
+        if (json.IsEmpty || json.SequenceEqual("null"u8))
+        {
+            return null;
+        }
 
-    /// <summary>
-    /// Returns whether an endpoint accepts a header whose name resembles an option. The option takes effect only under its real header
-    /// name, such as <c>If-Match</c>. Another spelling, such as <c>IfMatch</c>, is accepted only where ignoring it is harmless.
-    /// </summary>
+        var reader = new Utf8JsonReader(json);
+        BodyReader.ReadStartObject(ref reader);
+        reader.Read();
+        if (reader.TokenType == JsonTokenType.PropertyName)
+        {
+            return OptionProblems.NotAccepted(BodyReader.GetString(ref reader), endpoint, OptionLocation.Property);
+        }
+
+        // The reader throws if anything follows the object.
+        reader.Read();
+        return null;
+    }
+
+    /// <summary>Case is ignored, as by <c>HttpRequest.Query</c>. Any other spelling would have no effect.</summary>
+    private static bool IsAcceptedInQuery(ReadOnlySpan<char> name, KeyEndpoint endpoint) => KeyApiOptions.Find(name) is { } option
+        ? option.IsAccepted(endpoint, OptionLocation.Query) && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase)
+        : name is CacheBuster;
+
+    /// <summary>An option takes effect only under its real header name, such as <c>If-Match</c>, and not as <c>IfMatch</c>.</summary>
     private static bool IsAcceptedAsHeader(KeyApiOption option, string name, KeyEndpoint endpoint)
     {
         if (name.Equals(option.HeaderName, StringComparison.OrdinalIgnoreCase))
         {
-            return option.IsAccepted(endpoint, OptionLocation.Header);
+            return ((option.EndpointsAcceptingInHeader | option.EndpointsSatisfyingHeader) & endpoint) != 0;
         }
 
         var isUnrelated = option.SharesNameWithUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
-        return isUnrelated || (option.EndpointsIgnoringInHeader & endpoint) != 0;
-    }
-
-    private static Problem? CheckJsonBodyProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
-    {
-        var reader = new Utf8JsonReader(json, ReaderOptions);
-        while (reader.Read())
-        {
-            if (reader is not { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 })
-            {
-                continue;
-            }
-
-            var name = BodyReader.ReadPropertyName(ref reader);
-            if (CheckProperty(name, reader.TokenType, endpoint) is { } misplaced)
-            {
-                return misplaced;
-            }
-        }
-
-        return null;
+        return isUnrelated || name.Equals(HeaderNames.ETag, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -26,7 +26,7 @@ internal static class QueryOptions
             OverwritesAllSiblings = query.Overwrite == QueryChoice.Absent ? null : query.Overwrite == QueryChoice.Chosen,
             TimeToLive = query.TimeToLive is { } ttl ? WholeNumber.Normalize(ttl) : null,
             InitialTimeToLive = initialTtl.Count == 0 ? null : WholeNumber.Normalize(initialTtl.ToString()),
-            MayCreate = string.Equals(create, bool.TrueString, StringComparison.OrdinalIgnoreCase),
+            MayCreate = bool.TryParse(create.ToString(), out var mayCreate) && mayCreate,
         };
         problem = query switch
         {
@@ -34,9 +34,9 @@ internal static class QueryOptions
             { StrongConsistency: QueryChoice.Invalid } => Problem.BadConsistency,
             { Overwrite: QueryChoice.Invalid } => Problem.BadOverwrite,
 
-            // Every release rejects "false" on a single key, where it could mean "only if absent", and accepts it on a batch or a list.
+            // On a single key, "false" could mean "only if absent".
             { Overwrite: QueryChoice.Declined } when (endpoint & KeyEndpoint.SingleKey) != 0 => Problem.BadOverwrite,
-            _ when create.Count > 0 && !options.MayCreate && !OptionValidator.IsFalse(create) => PatchProblems.BadCreate,
+            _ when create.Count > 0 && !bool.TryParse(create.ToString(), out _) => PatchProblems.BadCreate,
             _ => null,
         };
         return problem is null;

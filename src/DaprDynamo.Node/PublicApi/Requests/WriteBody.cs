@@ -8,7 +8,7 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>
 /// The parsed body of a single write (<see cref="KeyCreateRequest"/> or <see cref="KeyPutRequest"/>). It is parsed by hand, in order to
-/// compact the value in the same pass and to reject duplicate properties. Unknown properties are ignored.
+/// compact the value in the same pass and to reject duplicate properties.
 /// </summary>
 /// <param name="Value">The value without insignificant white space; null if the property is missing.</param>
 /// <param name="CausalContextToken">The clock; null if the property is missing.</param>
@@ -16,11 +16,8 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 1 };
 
-    /// <summary>
-    /// The error to report if the body contains a request option that is not valid as a body property of this endpoint; null if it contains
-    /// none. Only the first such property is reported.
-    /// </summary>
-    internal Problem? MisplacedOptionProblem { get; private init; }
+    /// <summary>The error for the first property that the endpoint does not take; null if there is none.</summary>
+    internal Problem? Problem { get; private init; }
 
     /// <summary>The kind of patch that <see cref="Value"/> holds; null for an ordinary value.</summary>
     internal PatchFormat? PatchFormat { get; init; }
@@ -65,7 +62,7 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
         BodyReader.ReadStartObject(ref reader);
         ReadOnlyMemory<byte>? value = null;
         string? clock = null;
-        Problem? misplaced = null;
+        Problem? problem = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             CompactJson.RequireWholeCharacters(ref reader);
@@ -82,14 +79,20 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
             else
             {
                 var name = BodyReader.ReadPropertyName(ref reader);
-                misplaced ??= OptionValidator.CheckProperty(name, reader.TokenType, endpoint);
+                problem ??= OptionProblems.NotAccepted(name, endpoint, OptionLocation.Property);
                 reader.Skip();
             }
         }
 
         // Read past the closing brace, so that the reader throws if anything follows the object.
         reader.Read();
-        return new(value, clock) { MisplacedOptionProblem = misplaced };
+
+        // Without 'value', the properties are probably the caller's data, which it forgot to wrap.
+        var isUnwrapped = value is null && problem is not null;
+        return new(value, clock)
+        {
+            Problem = isUnwrapped ? Problem.MissingValue with { Detail = $"{Problem.MissingValue.Detail} {problem!.Detail}" } : problem,
+        };
     }
 
     /// <summary>

@@ -86,16 +86,15 @@ internal sealed class TransactionParser(OperationRules rules)
         _ when item.ReturnsValue => Problem.BadRequest("A patch in a transaction cannot return its value."),
         { TimeToLive: not null } when item.IsGet => Problem.BadRequest("A 'get' in a transaction cannot extend an expiry."),
         { Conditions.HasAnyCondition: false } when item.IsCheck => Problem.BadRequest("A 'check' needs 'ifMatch' or 'ifNoneMatch'."),
-        { Conditions.HasAnyCondition: false, OverwritesAllSiblings: not true } when AsksToKeepSiblings(item, withDefaults) =>
+        { Conditions.HasAnyCondition: false } when AsksToKeepSiblings(item, withDefaults) =>
             Problem.BadRequest(
-                "A write in a transaction replaces all values of its key, so 'clock' and 'overwrite': false cannot protect unseen values. "
+                "A write in a transaction replaces all values of its key, so 'overwrite': false cannot protect unseen values. "
                 + "Send the key's ETag in 'ifMatch'."),
         _ => null,
     };
 
-    private static bool AsksToKeepSiblings(BatchItem item, OperationOptions withDefaults) => HttpMethods.IsPut(item.Method)
-        ? item.Body.CausalContextToken is not null || withDefaults.OverwritesAllSiblings is false
-        : item.Body.CausalContextToken is not null && HttpMethods.IsDelete(item.Method);
+    private static bool AsksToKeepSiblings(BatchItem item, OperationOptions withDefaults) =>
+        HttpMethods.IsPut(item.Method) && withDefaults.OverwritesAllSiblings is false;
 
     private (ParsedOperation? Parsed, Problem? Problem) ParseOperation(BatchItem item, OperationOptions options)
     {
