@@ -74,7 +74,8 @@ public static class KeyApiDescription
             Description = """
                 A key that exists for the whole duration of the listing appears exactly once, even if nodes fail, join or leave. Keys that
                 are written or deleted concurrently may or may not appear. Keep requesting pages until `next` is null. Any page can be empty
-                or have fewer keys than `limit`. The response repeats `start`, `end` and `reverse` in `range`.
+                or have fewer keys than `limit`. `start`, `end` and `after` must begin with the prefix. The response repeats `start`,
+                `end` and `reverse` in `range`.
 
                 With `Accept: text/event-stream`, the response is a stream of server-sent events (a watch). The event types are `created`,
                 `updated`, `deleted` and `expired`, and the data of each event is `{"key":"...","etag":"..."}`. To resume after a
@@ -102,8 +103,8 @@ public static class KeyApiDescription
             Description = """
                 Each request runs for a few seconds. If `next` in the response is not null, repeat the request with that value as `after`.
                 If a request fails, send it again to delete the remaining keys. Keys that are written concurrently may remain. A request
-                is rejected if it has an unknown parameter or a conditional header such as `If-Match`, or if `start` or `end` does not
-                begin with the prefix.
+                is rejected if it has an unknown parameter or a conditional header such as `If-Match`, or if `start`, `end` or `after`
+                does not begin with the prefix.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.DeletePrefix).OrderBy(IsTimeLimit)],
             Responses = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. KeyRangeErrorResponses],

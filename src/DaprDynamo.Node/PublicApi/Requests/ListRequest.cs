@@ -91,9 +91,14 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, BadKey(KeyApi.DelimiterParameter));
         }
 
-        if (endpoint == KeyEndpoint.DeletePrefix && CheckDeletedRange(range) is { } tooWide)
+        if (endpoint == KeyEndpoint.DeletePrefix && range.Prefix is null)
         {
-            return (null, tooWide);
+            return (null, MissingPrefix);
+        }
+
+        if (CheckBounds(range) is { } outside)
+        {
+            return (null, outside);
         }
 
         if (!TryReadLimit(parameters, out var limit))
@@ -193,10 +198,11 @@ internal sealed record ListRequest(ScanRange Range)
             : (default, BadFlag(KeyApi.ReverseParameter));
     }
 
-    /// <summary>A bound that lacks the prefix sorts below or above all of its keys, and would let a delete remove every one.</summary>
-    private static Problem? CheckDeletedRange(ScanRange range) => range switch
+    /// <summary>A bound that lacks the prefix sorts below or above all of its keys, and would select every one or none.</summary>
+    private static Problem? CheckBounds(ScanRange range) => range switch
     {
-        { Prefix: null } => MissingPrefix,
+        { Prefix: null } => null,
+        { After: { } after } when !after.StartsWith(range.Prefix) => BoundWithoutPrefix(KeyApi.AfterParameter),
         { Start: { } start } when !start.StartsWith(range.Prefix) => BoundWithoutPrefix(KeyApi.StartParameter),
         { End: { } end } when !end.StartsWith(range.Prefix) => BoundWithoutPrefix(KeyApi.EndParameter),
         _ => null,
@@ -257,7 +263,7 @@ internal sealed record ListRequest(ScanRange Range)
     internal static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
 
     private static Problem BoundWithoutPrefix(string name) =>
-        Problem.BadRequest($"'{name}' must be a whole key that begins with the prefix. Nothing was deleted.");
+        Problem.BadRequest($"'{name}' must be a whole key that begins with the prefix. Nothing was changed.");
 
     private static Problem BadBound(string name) =>
         Problem.BadKey($"'{name}' must be 1 to 1,024 bytes of UTF-8, percent-encoded. For no bound, omit the parameter.");
