@@ -41,8 +41,8 @@ public class WriteBodyTests
     }
 
     [Fact]
-    public void Unknown_properties_are_ignored() =>
-        Assert.Equal("1", Encoding.UTF8.GetString(Parse("""{"x":{"value":2},"value":1,"y":[]}"""u8).Value!.Value.Span));
+    public void First_unknown_property_is_reported() =>
+        Assert.Contains("'x'", Parse("""{"x":{"value":2},"value":1,"y":[]}"""u8).Problem?.Detail, StringComparison.Ordinal);
 
     [Fact]
     public void Property_name_may_contain_escapes() =>

@@ -13,7 +13,7 @@ public sealed class IgnoredBodyTests(ContractNodes nodes)
     [Fact]
     public async Task Open_watch_releases_the_buffer_of_its_request_body()
     {
-        var body = Encoding.UTF8.GetBytes($$"""{"note":"{{new string('x', 1_000_000)}}"}""");
+        var body = Encoding.UTF8.GetBytes("{}".PadRight(1_000_000));
 
         using var watch = await nodes.Healthy.OpenAsync("GET /v1", body, "Accept: text/event-stream");
 

@@ -104,8 +104,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
 
         // A batch's put has no expiry by default, which is indistinguishable from a long one in the state of the keys.
         "ttl" when endpoint == KeyEndpoint.Batch => 900,
-        "ttl" or "initialTtl" or "expiresIn" => 90_000,
-        "expiresAt" => "2099-01-02T03:04:05Z",
+        "ttl" or "initialTtl" => 90_000,
         "wait" => 50,
         "clock" => Verb == "delete" ? _staleClock : _current["clock"],
         "ifMatch" => "\"another\"",
@@ -114,7 +113,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "prefix" => _prefix + "b",
         "after" => _prefix + "a",
         "start" or "end" => _prefix + "b",
-        "reverse" or "returnValue" => true,
+        "entries" or "reverse" or "returnValue" => true,
         "traceId" => "0af7651916cd43dd8448eb211c80319c",
         "changesFrom" => false,
         "limit" => 1,
@@ -137,7 +136,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
             _query["prefix"] = _prefix;
         }
 
-        AddRequiredOptions(operation, isSingle);
+        AddRequiredOptions(operation, isSingle, hasOption: location is not null);
         switch (location)
         {
             case OptionLocation.Query:
@@ -164,7 +163,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         return ($"{method} /v1{(isSingle ? "/" + key : "")}?{query}", body.Count == 0 ? null : Encoding.UTF8.GetBytes(body.ToJsonString()));
     }
 
-    private void AddRequiredOptions(JsonObject operation, bool isSingle)
+    private void AddRequiredOptions(JsonObject operation, bool isSingle, bool hasOption)
     {
         if (Verb is "create" or "put")
         {
@@ -184,9 +183,10 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
             operation["mergePatch"] = option.Name == "jsonPatch" ? null : 5;
         }
 
-        // A batch's default does not overwrite on behalf of a put that has a clock.
+        // A put needs a clock, unless it replaces all values.
+        var replacesAll = option.Name is "overwrite" or "ifNoneMatch" && hasOption;
         var isBatchOverwrite = endpoint == KeyEndpoint.Batch && option.Name == "overwrite";
-        if (Verb == "put" && !isBatchOverwrite)
+        if (Verb == "put" && !replacesAll && !isBatchOverwrite)
         {
             operation["clock"] = _staleClock;
         }

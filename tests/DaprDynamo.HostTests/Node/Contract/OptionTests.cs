@@ -9,75 +9,33 @@ namespace DaprDynamo.HostTests.Node.Contract;
 [Collection(ContractNodesCollection.Name)]
 public sealed class OptionTests(ContractNodes nodes)
 {
-    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas ?delimiter .delimiter";
-    private const string SizesAnywhere = " ?sizes .sizes";
-    private const string RangeAnywhere = " ?start .start ?end .end ?reverse .reverse ?changesFrom .changesFrom";
-    private const string CallAnywhere = " ?traceId .traceId ?returnValue .returnValue";
-    private const string CallProperties = " .traceId .returnValue";
-    private const string RangeProperties = " .start .end .reverse .changesFrom";
-    private const string ExpiryProperties = " .expiresAt .expiresIn";
-    private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
-    private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
-    private const string PatchOptionsAnywhere = " ?jsonPatch jsonPatch .jsonPatch ?mergePatch mergePatch .mergePatch ?create create .create"
-        + " ?createIfMissing createIfMissing .createIfMissing ?initialTtl initialTtl .initialTtl";
-
-    private const string PatchHeadersAndProperties =
-        " jsonPatch .jsonPatch mergePatch .mergePatch create .create createIfMissing .createIfMissing initialTtl .initialTtl";
-
     private readonly string _key = ContractNodes.NewPrefix();
 
     /// <summary>
-    /// Each test case lists the options that an endpoint obeys, and then those that it ignores. In these lists, <c>?a</c> is a query
-    /// parameter, <c>.a</c> is a JSON property, and any other name is a header. An operation's <c>traceId</c> changes only the telemetry,
-    /// which <c>CombinedCallTests</c> checks.
+    /// Each test case lists the options that change what an endpoint does, and then those that it satisfies anyway. In these lists,
+    /// <c>?a</c> is a query parameter, <c>.a</c> is a JSON property, and any other name is a header. An operation's <c>traceId</c> changes
+    /// only the telemetry, which <c>CombinedCallTests</c> checks.
     /// </summary>
     [Theory]
+    [InlineData(KeyEndpoint.Get, "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match", "Idempotency-Key X-Dynamo-Not-After")]
+    [InlineData(KeyEndpoint.Create, ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After", ".clock")]
     [InlineData(
-        KeyEndpoint.Get,
-        "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter X-Dynamo-Not-After " + ExpiryAnywhere + SizesAnywhere
-        + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
-    [InlineData(
-        KeyEndpoint.Create,
-        ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
-    [InlineData(
-        KeyEndpoint.Put,
-        ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
-    [InlineData(
-        KeyEndpoint.Delete,
-        "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
+        KeyEndpoint.Put, ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After", "")]
+    [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After", "")]
     [InlineData(
         KeyEndpoint.List,
-        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom",
-        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere + RangeProperties
-        + CallAnywhere)]
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?entries ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom",
+        "If-None-Match Idempotency-Key")]
+    [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key")]
+    [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?consistency ?prefix ?after ?dryRun X-Dynamo-Not-After ?start ?end", "Idempotency-Key")]
+    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "")]
     [InlineData(
-        KeyEndpoint.Watch,
-        "?prefix ?from Last-Event-ID",
-        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties
-        + RangeProperties + CallProperties)]
-    [InlineData(
-        KeyEndpoint.DeletePrefix,
-        "?quorum ?consistency ?prefix ?after ?dryRun X-Dynamo-Not-After ?start ?end",
-        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties + " .reverse .changesFrom"
-        + CallProperties)]
-    [InlineData(
-        KeyEndpoint.Batch,
-        "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After",
-        "?encoding ?delimiter ?sizes ?jsonPatch jsonPatch ?mergePatch mergePatch ?create create ?createIfMissing createIfMissing"
-        + " ?initialTtl initialTtl ?start ?end ?reverse ?changesFrom ?traceId ?returnValue")]
-    [InlineData(
-        KeyEndpoint.Patch,
-        "?quorum ?encoding ?ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After ?create ?initialTtl",
-        "?delimiter ?sizes")]
+        KeyEndpoint.Patch, "?quorum ?encoding ?ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After ?create ?initialTtl", "")]
     [InlineData(
         KeyEndpoint.BatchPatch,
         ".quorum .ttl .ifMatch .ifNoneMatch .idempotencyKey .jsonPatch .mergePatch .createIfMissing .initialTtl .returnValue",
         ".traceId")]
-    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock .traceId")]
+    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".traceId")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock .traceId")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
     [InlineData(KeyEndpoint.BatchDelete, ".quorum .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
@@ -133,11 +91,11 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1/KEY?dryRun=false&dryRun=true", null, "'dryRun' is not valid")]
     [InlineData("DELETE /v1/KEY?If-Match=x", null, "Send it as the header 'If-Match'.")]
     [InlineData("DELETE /v1/KEY", """{"clock":"x"}""", "Send it as the query parameter 'clock'.")]
-    [InlineData("DELETE /v1/KEY", "dryRun=true", "GET and DELETE take no body.")]
+    [InlineData("DELETE /v1/KEY", "dryRun=true", "takes no body.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"TTL":60}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"IfMatch":"x","value":2}""", "Send it as the header 'If-Match'.")]
     [InlineData("POST /v1?clock=x", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'clock' on each operation.")]
-    [InlineData("PUT /v1/KEY?overwrite=true&expiresAt=x", """{"value":2}""", "requests use 'ttl'. Send it as the query parameter 'ttl'.")]
+    [InlineData("PUT /v1/KEY?overwrite=true&expiresAt=x", """{"value":2}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("POST /v1/KEY?expires_in=60", """{"value":2}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("POST /v1?expiresAt=x", """{"operations":[{"delete":"KEY"}]}""", "Send it as the query parameter 'ttl'.")]
     public async Task Option_sent_in_the_wrong_part_of_a_request_gets_400_naming_the_right_part(string line, string? body, string advice)
@@ -185,15 +143,15 @@ public sealed class OptionTests(ContractNodes nodes)
     }
 
     [Theory]
-    [InlineData("DELETE /v1/KEY?dryRun=false&color=blue", null)]
-    [InlineData("DELETE /v1/KEY?dryRun=False", null)]
+    [InlineData("DELETE /v1/KEY?_=1700000000", null)]
+    [InlineData("DELETE /v1?prefix=KEY&_=1&_=2", null)]
     [InlineData("DELETE /v1/KEY", "\r\n")]
     [InlineData("DELETE /v1/KEY", "{}")]
     [InlineData("DELETE /v1/KEY", "null")]
-    [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"clock":null,"ttl":null,"dryRun":false,"other":{"ttl":1}}""")]
+    [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"clock":null}""")]
     [InlineData("POST /v1?overwrite=False", """{"operations":[{"delete":"KEY"}]}""")]
-    [InlineData("POST /v1?dryRun=false", """{"operations":[{"delete":"KEY","ttl":null,"quorum":null,"overwrite":false}]}""")]
-    public async Task Write_succeeds_despite_unknown_parameters_or_unset_options(string line, string? body)
+    [InlineData("POST /v1", """{"operations":[{"delete":"KEY","ttl":null,"quorum":null,"overwrite":false}]}""")]
+    public async Task Write_succeeds_despite_a_cache_buster_or_unset_options(string line, string? body)
     {
         var created = await CallAsync("POST /v1/KEY", """{"value":1}""");
 
@@ -203,13 +161,14 @@ public sealed class OptionTests(ContractNodes nodes)
     }
 
     [Fact]
-    public async Task Response_body_of_a_read_is_accepted_as_the_body_of_a_write()
+    public async Task Response_body_of_a_read_is_rejected_as_the_body_of_a_write()
     {
         await CallAsync("POST /v1/KEY?ttl=600", """{"value":1}""");
         var read = await CallAsync("GET /v1/KEY");
 
-        Assert.Equal(200, (await CallAsync("PUT /v1/KEY", read.Text)).Status);
-        Assert.Equal(201, (await CallAsync("POST /v1/KEY-copy", read.Text)).Status);
+        Assert.Equal(400, (await CallAsync("PUT /v1/KEY", read.Text)).Status);
+        Assert.Equal(400, (await CallAsync("POST /v1/KEY-copy", read.Text)).Status);
+        Assert.Equal(read.ETag, (await CallAsync("GET /v1/KEY")).ETag);
     }
 
     private Task<Reply> CallAsync(string line, string? body = null) => nodes.Healthy.CallAsync(
