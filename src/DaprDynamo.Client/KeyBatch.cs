@@ -6,7 +6,7 @@ namespace DaprDynamo.Client;
 /// <summary>
 /// A set of operations to send together with <see cref="DaprDynamoClient.BatchAsync"/>. Each method adds an operation that behaves like the
 /// corresponding method of <see cref="DaprDynamoClient"/>. Once the batch has been sent, the returned object holds the operation's result.
-/// The operations run independently and in no particular order, even if they use the same key.
+/// The operations succeed or fail independently, but the writes to one key apply in order.
 /// </summary>
 public sealed partial class KeyBatch
 {

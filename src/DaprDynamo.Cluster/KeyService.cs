@@ -50,7 +50,7 @@ public sealed class KeyService
         _router.ExecuteAsync(operation, deadline, cancellationToken);
 
     /// <summary>Executes independent operations concurrently, and combines their requests to each peer into fewer messages.</summary>
-    /// <param name="operations">The operations. Those on the same key run in no particular order.</param>
+    /// <param name="operations">The operations. The writes to one key apply in order; see <see cref="BatchOrder"/>.</param>
     /// <param name="maxReadSizeBytes">The maximum total size of the values in the results; the first result may exceed it. Once the limit
     /// is reached, reads end with <see cref="OperationStatus.LeftOut"/>, and writes return <see cref="OperationResult.AreValuesOmitted"/>.
     /// The result of a successful put or create may lack its values even below the limit.</param>

@@ -70,7 +70,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         while (remaining.Count > 0)
         {
             var round = new Round(mayRetry: retries < MaxRetries);
-            foreach (var chunk in SplitIntoChunks(remaining))
+            var chunks = SplitIntoChunks(remaining).Select(chunk => HoldBackOvertakingWrites(chunk, round));
+            foreach (var chunk in chunks.Where(static chunk => chunk.Count > 0))
             {
                 var results = await SendChunkAsync(chunk, cancellationToken).ConfigureAwait(false);
                 foreach (var (pending, result) in chunk.Zip(results))
@@ -93,6 +94,34 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             await SendIndividuallyAsync(rejected.ConvertAll(static pending => (pending.Operation, pending.Request)), cancellationToken)
                 .ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// A node orders only the writes of one request. A write whose predecessor has no definite result from an earlier request therefore
+    /// waits for that one's retry, or fails with it.
+    /// </summary>
+    /// <returns>The operations that may be sent.</returns>
+    private static List<PendingOperation> HoldBackOvertakingWrites(IReadOnlyList<PendingOperation> chunk, Round round)
+    {
+        var sendable = new List<PendingOperation>(chunk.Count);
+        foreach (var pending in chunk)
+        {
+            if (pending.EarlierWrite is not { IsDecided: false } earlier || sendable.Contains(earlier))
+            {
+                sendable.Add(pending);
+            }
+            else if (round.OperationsToResend.Contains(earlier))
+            {
+                round.OperationsToResend.Add(pending);
+            }
+            else
+            {
+                pending.Operation.Fail(pending.FailureWithUnknownOutcome ?? new DaprDynamoUnavailableException(
+                    "The write was not sent, because an earlier write to its key has failed.", HttpStatusCode.ServiceUnavailable));
+            }
+        }
+
+        return sendable;
     }
 
     /// <summary>Whether an operation failed without effect, for a reason that another node or a later attempt may not have.</summary>
@@ -133,7 +162,9 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         // retry does not prove that the earlier attempt was not applied.
         var isUnknown = result.Verdict.Kind != VerdictKind.Result
             && (pending.FailureWithUnknownOutcome is not null || result.IsOutcomeUnknown);
-        if (result.IsOmittedFromBatch)
+        pending.IsDecided = !isUnknown && result.Status < HttpStatusCode.InternalServerError;
+        var awaitsEarlierWrite = result.ProblemType == ProblemTypes.NotStarted && round.OperationsToResend.Contains(pending.EarlierWrite!);
+        if (result.IsOmittedFromBatch || awaitsEarlierWrite)
         {
             round.OperationsToResend.Add(pending);
         }
@@ -213,6 +244,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     {
         var prepared = new List<PendingOperation>(operations.Count);
         var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
+        var lastWrites = new Dictionary<string, PendingOperation>(StringComparer.Ordinal);
         var requests = operations.Select(CreateRequest).ToList();
         var mayShareKey = !requests.Exists(static request => request.SkipsReceipt);
         foreach (var operation in operations)
@@ -224,7 +256,12 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                 request = isFirstWrite && mayShareKey ? request : request with { IdempotencyKey = $"{_idempotencyKey}-{prepared.Count}" };
             }
 
-            prepared.Add(new PendingOperation(operation, request));
+            var isWrite = request.Method != HttpMethod.Get;
+            prepared.Add(new(operation, request) { EarlierWrite = isWrite ? lastWrites.GetValueOrDefault(request.Key) : null });
+            if (isWrite)
+            {
+                lastWrites[request.Key] = prepared[^1];
+            }
         }
 
         return prepared;

@@ -37,6 +37,12 @@ internal sealed class PendingOperation
     /// <summary>The failure of an earlier attempt that may have been applied; null if there was no such attempt.</summary>
     internal DaprDynamoException? FailureWithUnknownOutcome { get; set; }
 
+    /// <summary>For a write, the batch's previous write to the same key; null if there is none.</summary>
+    internal PendingOperation? EarlierWrite { get; init; }
+
+    /// <summary>Whether the store has applied or rejected the operation for good, so that the key's next write may follow.</summary>
+    internal bool IsDecided { get; set; }
+
     /// <summary>Whether an attempt has missed its limit.</summary>
     internal bool WasTooLate { get; set; }
 

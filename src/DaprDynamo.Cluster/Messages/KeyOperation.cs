@@ -112,6 +112,9 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     /// <summary>Computes the value of a linearizable write from the current one; null for any other write.</summary>
     public Patch? Patch { get; init; }
 
+    /// <summary>Orders a linearizable write among others of its batch; null if it is sent alone.</summary>
+    internal WriteLink? Link { get; init; }
+
     /// <summary>Writes the key's first value.</summary>
     public static WriteKey Create(Key key, int? quorum, ReadOnlyMemory<byte> value) =>
         new(key, quorum, value, Seen: null, Condition.NoValue);

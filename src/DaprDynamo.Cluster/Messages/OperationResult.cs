@@ -64,8 +64,8 @@ public enum OperationStatus
     StepExecuted = 16,
 
     /// <summary>
-    /// The operation was not started, and should be sent again: a step of a transaction has waited long behind others, or the key was
-    /// blocked for longer than <see cref="KeyOperation.MaxBlockedMs"/>.
+    /// The operation was not started, and should be sent again: a step of a transaction has waited long behind others, the key was
+    /// blocked for longer than <see cref="KeyOperation.MaxBlockedMs"/>, or its batch's previous write to the key has no definite result.
     /// </summary>
     StillQueued = 17,
 }

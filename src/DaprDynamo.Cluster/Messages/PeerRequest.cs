@@ -341,6 +341,8 @@ public abstract record PeerRequest
                 13, m?.FurtherSiblings, (ref f, m) => new(f.Bytes(1, m.Value), f.Number(2, m.ExpiresAtMs))),
             NotAfterMs = f.Number(14, m?.NotAfterMs),
             Patch = PatchFields.Of(ref f, 15, m?.Patch, value),
+            Link = f.LengthDelimitedField<WriteLink>(
+                16, m?.Link, static (ref f, m) => new(f.Fixed64(1, m?.ChainId), f.Number(2, m?.Position))),
         };
     }
 

@@ -9,11 +9,13 @@ namespace DaprDynamo.Cluster.Operations;
 /// <summary>
 /// Executes the operations of a batch concurrently, in groups. Each goes through <see cref="OperationRouter"/> like a single operation, and
 /// fails independently. A <see cref="RequestBundler"/> combines the peer requests that a group sends to the same node into one message.
-/// Reads first get the chance of a <see cref="BulkRead"/>.
+/// Reads first get the chance of a <see cref="BulkRead"/>. <see cref="BatchOrder"/> orders the writes to each key.
 /// </summary>
 internal sealed class BatchExecutor(
     NodeContext node, OperationRouter router, ReplicaClient replicas, RingEpochTracker epochs, BulkReadServices bulkReads)
 {
+    private ulong _lastChainId = node.Clock.Now.Session;
+
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
         IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline,
         CancellationToken cancellationToken, Action<int>? onEnded = null)
@@ -26,27 +28,33 @@ internal sealed class BatchExecutor(
             await ReadInBulkAsync(results, deadline, isStrong: true);
         }
 
+        var order = new BatchOrder(node, results, NewChainId);
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)
         {
-            var bundler = replicas.NewBundler();
-            using (bundler.BeginBuffering())
+            while (order.NextWave(first, Math.Min(first + groupSize, operations.Count)) is { Count: > 0 } wave)
             {
-                for (var i = first; i < Math.Min(first + groupSize, operations.Count); i++)
+                var bundler = replicas.NewBundler();
+                using (bundler.BeginBuffering())
                 {
-                    running.Add(results.Has(i) ? Task.CompletedTask : ExecuteAsync(i, results, bundler, deadline, cancellationToken));
+                    foreach (var (index, link) in wave)
+                    {
+                        running.Add(ExecuteAsync(index, link, results, bundler, deadline, cancellationToken));
+                    }
                 }
-            }
 
-            // Wait for all operations that have been started, even if the client has disconnected, so that no operation outlives its
-            // request.
-            await Task.WhenAll(running);
-            running.Clear();
-            cancellationToken.ThrowIfCancellationRequested();
+                // Wait for all operations that have been started, even if the client has disconnected, so that no operation outlives its
+                // request.
+                await Task.WhenAll(running);
+                running.Clear();
+                cancellationToken.ThrowIfCancellationRequested();
+            }
         }
 
         return await results.CompleteAsync();
     }
+
+    private ulong NewChainId() => Interlocked.Increment(ref _lastChainId);
 
     private async ValueTask ReadInBulkAsync(BatchResults results, Deadline deadline, bool isStrong)
     {
@@ -79,7 +87,8 @@ internal sealed class BatchExecutor(
     /// Executes one operation of a batch, and stores its result in the batch's results. The result is not returned, because the completed
     /// task would then keep values in memory that were dropped for not fitting in the response.
     /// </summary>
-    private async Task ExecuteAsync(int index, BatchResults results, RequestBundler bundler, Deadline deadline, CancellationToken aborted)
+    private async Task ExecuteAsync(
+        int index, WriteLink? link, BatchResults results, RequestBundler bundler, Deadline deadline, CancellationToken aborted)
     {
         if (GetStatusIfSkipped(results, index, deadline) is { } status)
         {
@@ -89,7 +98,14 @@ internal sealed class BatchExecutor(
 
         try
         {
-            results.Set(index, await router.ExecuteInBatchAsync(results, index, bundler, deadline, aborted));
+            var result = await router.ExecuteInBatchAsync(results, index, link, bundler, deadline, aborted);
+
+            // A write that could not follow its predecessor has had no effect, and is left to the next wave.
+            var isDeferred = link is { Position: > 0 } && result.Status == OperationStatus.StillQueued;
+            if (!isDeferred)
+            {
+                results.Set(index, result);
+            }
         }
         catch (OperationCanceledException)
         {

@@ -33,7 +33,10 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
     /// <summary>Receives the index of each operation that gets its result.</summary>
     internal Action<int>? OnEnded { get; init; }
 
-    internal bool Has(int index) => Volatile.Read(ref _results[index]) is not null;
+    internal bool Has(int index) => Find(index) is not null;
+
+    /// <returns>Null if the operation has no result yet.</returns>
+    internal OperationResult? Find(int index) => Volatile.Read(ref _results[index]);
 
     /// <summary>Whether an operation is a read whose result would be dropped, because earlier ones already fill the response.</summary>
     internal bool IsLeftOut(int index) => index > _firstOverflowingIndex && operations[index] is ReadKey;

@@ -65,9 +65,9 @@ internal sealed class OperationRouter(
             epochs.AcquireViewLease(), operation, new Origin { Response = response }, deadline, cancellationToken);
 
     internal Task<OperationResult> ExecuteInBatchAsync(
-        BatchResults batch, int index, RequestBundler bundler, Deadline deadline, CancellationToken cancellationToken)
+        BatchResults batch, int index, WriteLink? link, RequestBundler bundler, Deadline deadline, CancellationToken cancellationToken)
     {
-        var origin = new Origin { Bundler = bundler, Batch = batch, IndexInBatch = index };
+        var origin = new Origin { Bundler = bundler, Batch = batch, IndexInBatch = index, Link = link };
         return ExecuteAsync<OperationResult>(epochs.AcquireViewLease(), batch.Operations[index], origin, deadline, cancellationToken);
     }
 
@@ -142,7 +142,10 @@ internal sealed class OperationRouter(
         var trace = requested is TransactionStep
             ? null
             : OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryBecomeTracedOperation() != false, node.Time);
-        var operation = new RunningOperation(viewLease.View, requested, deadline, trace) { Bundler = origin.Bundler };
+
+        // The link is added only now, because the observer recognizes the requested operation by its identity.
+        var linked = origin.Link is null ? requested : (WriteKey)requested with { Link = origin.Link };
+        var operation = new RunningOperation(viewLease.View, linked, deadline, trace) { Bundler = origin.Bundler };
         try
         {
             var attempt = await AttemptAsync(operation, origin, cancellationToken);
@@ -277,6 +280,9 @@ internal sealed class OperationRouter(
     private readonly record struct Origin(
         RequestBundler? Bundler, MemoryLease? Response, BatchResults? Batch, int IndexInBatch, int SenderLimitBytes)
     {
+        /// <inheritdoc cref="WriteKey.Link"/>
+        internal WriteLink? Link { get; init; }
+
         internal bool IsForwarded => SenderLimitBytes > 0;
     }
 }

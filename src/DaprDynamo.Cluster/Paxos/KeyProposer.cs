@@ -296,6 +296,7 @@ internal sealed class KeyProposer
 
         // In arrival order, the clients nearest to this node would win every race for a contended key.
         _host.Random.Shuffle(CollectionsMarshal.AsSpan(operations));
+        WriteChains.RestoreOrder(operations);
         _batch = new(Node, _host.AcquireView(), operations);
         State.GiveUpBallotIfRingChanged(Batch.View.RingStep);
         if (State.Held is { HasValue: false } && Batch.Step is Resolve or Decide or WriteIntent)

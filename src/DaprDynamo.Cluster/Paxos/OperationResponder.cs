@@ -18,8 +18,15 @@ internal sealed class OperationResponder(NodeContext node)
     internal void Respond(PlannedResult planned, AcceptorRound? round)
     {
         var queued = planned.Queued;
+        queued.Chained?.IsDecided |= planned.IsDecided;
         if (queued.IsCompleted)
         {
+            return;
+        }
+
+        if (planned.Status == OperationStatus.StillQueued)
+        {
+            queued.Fail(planned.Status);
             return;
         }
 

@@ -37,6 +37,9 @@ internal readonly record struct PlannedResult(
 
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 
+    /// <summary>Whether a write is applied or rejected for good, so that the next one of its chain may follow.</summary>
+    internal bool IsDecided => IsSuccessfulWrite || Status is OperationStatus.ConditionFailed or OperationStatus.NotFound;
+
     /// <summary>Whether the result holds as soon as the proposal is chosen, because a failed condition needs no commit.</summary>
     internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step is TransactionRejected;
 

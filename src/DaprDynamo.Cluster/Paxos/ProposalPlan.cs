@@ -212,6 +212,11 @@ internal sealed class ProposalPlan
             }
         }
 
+        if (queued.Chained?.Predecessor is { IsDecided: false } predecessor && !Decides(predecessor))
+        {
+            return new(queued, OperationStatus.StillQueued, DottedVersionVectorSet.Empty);
+        }
+
         var (retry, receipt) = write.IdempotencyIdentity.ClassifyRetry(FindReceipt);
         return retry switch
         {
@@ -231,6 +236,9 @@ internal sealed class ProposalPlan
             _ => ApplyNewWrite(queued, write),
         };
     }
+
+    /// <summary>Returns whether a write is among those that this plan has decided so far.</summary>
+    private bool Decides(ChainedWrite write) => Array.Exists(_results, result => result.IsDecided && result.Queued.Chained == write);
 
     private PlannedResult ApplyNewWrite(QueuedOperation queued, WriteKey write)
     {

@@ -48,6 +48,9 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 
     internal bool IsProposalRecovery { get; }
 
+    /// <summary>Null unless the operation is a write with a <see cref="WriteLink"/>.</summary>
+    internal ChainedWrite? Chained { get; init; }
+
     /// <summary>The timestamp at which the operation has reached the proposer.</summary>
     internal long ArrivedAt { get; }
 

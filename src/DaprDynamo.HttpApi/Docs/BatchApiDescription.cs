@@ -16,8 +16,9 @@ internal static class BatchApiDescription
             {DescribeOptionsOfVerb("delete", KeyEndpoint.BatchDelete)}
             {DescribeOptionsOfVerb("check", KeyEndpoint.BatchCheck)}
 
-            The up to 1,000 operations of a batch succeed or fail independently. They run in no particular order, even on the same key: a
-            `get` may or may not see a `put` from the same batch, and two puts with the same clock create siblings.
+            The up to 1,000 operations of a batch succeed or fail independently, but the writes to one key apply in order. After a write
+            with status 423 or 5xx, the key's later writes are not started (`not-started`), unless it was decided before them. A `get`
+            may or may not see a write of the same batch, and two puts with the same clock create siblings.
 
             With `"atomic": true`, up to 10,000 operations form a transaction: all take effect or none, in order on each key. It holds
             either gets, which read as of one moment, or writes, and any number of checks. A `put` replaces all values, and a `delete`

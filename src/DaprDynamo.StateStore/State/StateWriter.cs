@@ -39,7 +39,7 @@ internal static class StateWriter
         }
     }
 
-    /// <summary>Puts the nth write of each key into the nth round, because the store runs a batch's operations in any order.</summary>
+    /// <summary>Puts the nth write of each key into the nth round, because rejected writes are retried concurrently.</summary>
     private static List<List<StateWrite>> SplitIntoRounds(IReadOnlyList<StateWrite> writes)
     {
         var rounds = new List<List<StateWrite>>();

@@ -1,4 +1,6 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.TestKit.Processes;
 using Google.Protobuf;
 using Xunit;
@@ -20,6 +22,17 @@ public class RecordedMessageTests
     [Fact]
     public void Encoded_messages_match_the_recorded_bytes_of_version_1() =>
         Assert.Equal(WithoutPongs(Recorded[1..]), WithoutPongs(GenerateMessages().Select(Line)));
+
+    [Fact]
+    public void Forwarded_write_keeps_its_link_and_its_ID()
+    {
+        var write = WriteKey.Linearizable(Key.FromUtf8("k"u8.ToArray()), null, "1"u8.ToArray(), Condition.None) with { Link = new(7, 2) };
+        var sent = new CoordinateOperation(write, new(3, 4), new(5, 6));
+
+        var received = Assert.IsType<CoordinateOperation>(PeerRequest.Decode(sent.Encode(), "node-1"));
+
+        Assert.Equal((write.Link, sent.Id), (((WriteKey)received.Operation).Link, received.Id));
+    }
 
     [Fact]
     public void Heartbeat_response_of_an_old_release_is_recognized() => Assert.Equal(

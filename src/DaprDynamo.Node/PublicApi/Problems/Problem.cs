@@ -52,8 +52,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem NotStarted { get; } = new(
         423,
         ProblemTypes.NotStarted,
-        "A transaction has locked the key, or a majority of its replicas does not respond. Nothing was changed. "
-        + $"To wait for the key, send the operation again without '{KeyApi.MaxWaitHeader}'.");
+        "A transaction has locked the key, a majority of its replicas does not respond, or the batch's previous write to it has failed. "
+        + $"Nothing was changed. To wait for the key, send the operation again without '{KeyApi.MaxWaitHeader}'.");
+
+    // Every client knows that it may retry after 503. Only one that limits its wait expects 423.
+    internal static Problem EarlierWriteFailed { get; } = new(
+        503,
+        ProblemTypes.NotStarted,
+        "An earlier write to this key in the batch has failed, or has an unknown outcome. Nothing was changed. Resend both in order.");
 
     // It has no Retry-After, so that clients and proxies do not repeat the request with the same limit.
     internal static Problem TooLate { get; } = new(

@@ -158,7 +158,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
-        OperationStatus.StillQueued => Problem.NotStarted,
+        OperationStatus.StillQueued => operation.MaxBlockedMs > 0 ? Problem.NotStarted : Problem.EarlierWriteFailed,
         OperationStatus.LeftOut => Problem.ResponseSizeLimitReached,
         OperationStatus.StoreFull => new(
             507,
