@@ -18,7 +18,7 @@ public static class PatchFailureReasons
     /// <summary>An increment's target is not a number, or a path continues below something that is no object or array (409).</summary>
     public const string WrongType = "wrong-type";
 
-    /// <summary>The patch names a member that its object has twice (409).</summary>
+    /// <summary>The patch names a member that its object has twice, or increments one that exists only in another case (409).</summary>
     public const string DuplicateMember = "duplicate-member";
 
     /// <summary>The key has several values (409).</summary>

@@ -27,7 +27,10 @@ public enum PatchFailure
     /// <summary>An increment has found no number, or a path has found no object or array.</summary>
     WrongType = 7,
 
-    /// <summary>The patch names a member that its object has twice. Parsers disagree about which one counts.</summary>
+    /// <summary>
+    /// The patch names a member that its object has twice, or an increment would create one that differs from another only in case. Parsers
+    /// disagree about which one counts.
+    /// </summary>
     DuplicateMember = 8,
 
     /// <summary>The result or the copies exceed <see cref="Patch.MaxResultSizeBytes"/>.</summary>

@@ -53,6 +53,9 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
         }
     }
 
+    private static bool HasMemberInAnyCase(JsonTree? parent, string name) => parent is { IsObject: true }
+        && parent.Members.Any(member => member.Value is not null && member.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
     private (PatchOutcome Outcome, ReadOnlyMemory<byte> Value) Serialize(JsonTree root)
     {
         if (root.MeasureSizeBytes() > ResultSize.MaxJsonSizeBytesFor(patch.MaxResultSizeBytes))
@@ -230,6 +233,12 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
         if (target is { IsNumber: false })
         {
             return PatchFailure.WrongType;
+        }
+
+        // A reader that ignores case would see only one of the two counters.
+        if (target is null && increment.Path.Segments.AsSpan() is [.. var parent, var name] && HasMemberInAnyCase(Find(parent).Value, name))
+        {
+            return PatchFailure.DuplicateMember;
         }
 
         var before = target is null ? default(ExactDecimal) : ExactDecimal.Parse(target.ToJson().Span);

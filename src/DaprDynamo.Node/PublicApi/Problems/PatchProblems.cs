@@ -70,7 +70,10 @@ internal static class PatchProblems
         PatchFailure.MissingPath => (409, PatchFailureReasons.MissingPath, "The value has no such path. A patch does not create parents."),
         PatchFailure.WrongType =>
             (409, PatchFailureReasons.WrongType, "A path must lead through objects and arrays, and that of an increment to a number."),
-        PatchFailure.DuplicateMember => (409, PatchFailureReasons.DuplicateMember, "The value has two members with the patched name."),
+        PatchFailure.DuplicateMember => (
+            409,
+            PatchFailureReasons.DuplicateMember,
+            "The value has two members with the patched name, or has the incremented member in another case. Names are case-sensitive."),
         PatchFailure.TooLarge => (
             413,
             PatchFailureReasons.TooLarge,
