@@ -116,13 +116,19 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             }
             else
             {
-                pending.Operation.Fail(pending.FailureWithUnknownOutcome ?? new DaprDynamoUnavailableException(
-                    "The write was not sent, because an earlier write to its key has failed.", HttpStatusCode.ServiceUnavailable));
+                pending.Operation.Fail(pending.FailureWithUnknownOutcome ?? CreateNotStartedException());
             }
         }
 
         return sendable;
     }
+
+    private static DaprDynamoUnavailableException CreateNotStartedException() =>
+        new("The write was not sent, because an earlier write to its key has failed.")
+        {
+            WasNeverSent = true,
+            ProblemType = ProblemTypes.NotStarted,
+        };
 
     /// <summary>Whether an operation failed without effect, for a reason that another node or a later attempt may not have.</summary>
     private static bool IsTemporaryRejection(KeyRequest request, KeyResponse result) =>

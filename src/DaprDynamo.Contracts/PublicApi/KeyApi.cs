@@ -248,6 +248,12 @@ public static class KeyApi
     public const string ValuesParameter = "values";
 
     /// <summary>
+    /// Like <see cref="ValuesParameter"/>, but the keys with their values are returned in <see cref="KeyPageResponse{TKey}.Entries"/>, so
+    /// that each property of a page has one type.
+    /// </summary>
+    public const string EntriesParameter = "entries";
+
+    /// <summary>
     /// The query parameter that, if <c>true</c>, makes a list with values read every replica instead of a quorum.
     /// </summary>
     public const string AllReplicasParameter = "allReplicas";

@@ -62,6 +62,9 @@ public record KeyPageResponse<TKey>
     /// <summary>The keys, as strings. With <c>values=true</c>, each item is instead an object with the key and its values.</summary>
     public required IReadOnlyList<TKey> Keys { get; init; }
 
+    /// <summary>With <c>entries=true</c>, the keys with their values. <c>keys</c> is then empty.</summary>
+    public IReadOnlyList<KeyEntryResponse>? Entries { get; init; }
+
     /// <summary>Send this value as <c>after</c> to get the next page. Null if there are no more keys.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public required string? Next { get; init; }

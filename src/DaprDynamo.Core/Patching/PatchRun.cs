@@ -236,7 +236,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
         }
 
         // A reader that ignores case would see only one of the two counters.
-        if (target is null && increment.Path.Segments.AsSpan() is [.. var parent, var name] && HasMemberInAnyCase(Find(parent).Value, name))
+        if (target is null && increment.Path.Segments is [.. var parent, var name] && HasMemberInAnyCase(Find(parent).Value, name))
         {
             return PatchFailure.DuplicateMember;
         }

@@ -80,10 +80,10 @@ internal static class ApiDocument
             Parameters = [.. described.Parameters.Select(parameter => ParameterOf(parameter, described.Path))],
             RequestBody = described.Body is null
                 ? null
-                : new OpenApiRequestBody { Required = true, Content = CreateContent(described.BodyMediaType, described.Body, document) },
+                : new OpenApiRequestBody { Required = true, Content = CreateContent(JsonMediaType, described.Body, document) },
             Responses = [],
         };
-        if (described.AlternativeBody is var (mediaType, schema))
+        foreach (var (mediaType, schema) in described.AlternativeBodies)
         {
             operation.RequestBody!.Content![mediaType] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document) };
         }

@@ -21,11 +21,8 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
     /// <summary>The schema of the request body, one of <see cref="ApiSchemas"/>; null if the operation takes no body.</summary>
     public string? Body { get; init; }
 
-    /// <summary>The content type of <see cref="Body"/>.</summary>
-    public string BodyMediaType { get; init; } = "application/json";
-
-    /// <summary>Another kind of body that the operation takes, selected by its content type; null if there is none.</summary>
-    public (string MediaType, string Schema)? AlternativeBody { get; init; }
+    /// <summary>Other kinds of body, selected by their content type. Many generators support only <see cref="Body"/>.</summary>
+    public IReadOnlyList<(string MediaType, string Schema)> AlternativeBodies { get; init; } = [];
 
     /// <summary>All possible responses.</summary>
     public required IReadOnlyList<ApiResponse> Responses { get; init; }

@@ -29,6 +29,9 @@ public static class ApiSchemas
     /// <summary>The body of a merge patch.</summary>
     public const string MergePatch = "MergePatch";
 
+    /// <summary>The JSON body of a patch, which holds either kind.</summary>
+    public const string PatchRequestBody = "PatchRequest";
+
     /// <summary>The result of a patch.</summary>
     public const string PatchResult = "Patched";
 

@@ -170,7 +170,7 @@ public static class KeyApiDescription
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Put)],
             Body = ApiSchemas.PutRequestBody,
-            AlternativeBody = (KeyApi.SiblingsMediaType, ApiSchemas.SiblingsRequestBody),
+            AlternativeBodies = [(KeyApi.SiblingsMediaType, ApiSchemas.SiblingsRequestBody)],
             Responses =
             [
                 new(
@@ -208,9 +208,9 @@ public static class KeyApiDescription
                 Without one, the cluster stores no receipt, which suits a rate limiter. A rejection has the key's `expiresAt`.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Patch)],
-            Body = ApiSchemas.JsonPatch,
-            BodyMediaType = PatchApi.JsonPatchMediaType,
-            AlternativeBody = (PatchApi.MergePatchMediaType, ApiSchemas.MergePatch),
+            Body = ApiSchemas.PatchRequestBody,
+            AlternativeBodies =
+                [(PatchApi.JsonPatchMediaType, ApiSchemas.JsonPatch), (PatchApi.MergePatchMediaType, ApiSchemas.MergePatch)],
             Responses =
             [
                 new(200, "The patch was applied", ApiSchemas.PatchResult, HasETag: true),
@@ -219,7 +219,7 @@ public static class KeyApiDescription
                 new(409, "The patch cannot be applied to the key's value; `reason` and `patchOperation` say why. Nothing was changed"),
                 ConditionFailed,
                 new(413, "The patch, its result or its work exceeds a limit. Nothing was changed"),
-                new(415, "The body is neither a JSON Patch nor a merge patch"),
+                new(415, "The body is neither JSON, a JSON Patch nor a merge patch"),
                 IdempotencyKeyReusedResponse, DiskFull, .. SingleKeyErrors,
             ],
         },

@@ -17,7 +17,8 @@ internal static class OptionParameters
     /// <param name="endpoints">One endpoint, or several that share a method and a path.</param>
     internal static IEnumerable<ApiParameter> Of(KeyEndpoint endpoints)
     {
-        IEnumerable<KeyApiOption> options = KeyApiOptions.All;
+        // 'values' changes the type of a page's keys, which a schema cannot express. Generated clients use 'entries' instead.
+        var options = KeyApiOptions.All.Where(static option => option.Name != KeyApi.ValuesParameter);
         if ((endpoints & KeyEndpoint.SingleKey) != 0)
         {
             yield return Key;
@@ -116,17 +117,17 @@ internal static class OptionParameters
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
         KeyApi.AfterParameter => "Only keys after this one, in the order of the list. Use 'next' from the previous response",
         KeyApi.LimitParameter => "Maximum number of keys and folders per page, from 1 to 1,000. The default is 100",
-        KeyApi.ValuesParameter =>
-            $"'true' to also return each key's values: each item of 'keys' is then a {ApiSchemas.KeyEntry}. A page holds up to 4 MiB. "
+        KeyApi.EntriesParameter =>
+            "Lists only: 'true' to return the keys with their values in 'entries', instead of in 'keys'. A page holds up to 4 MiB. "
             + "It can be larger if one key's values alone exceed 4 MiB",
         KeyApi.AllReplicasParameter =>
-            "'true', together with 'values=true', to read every replica instead of a quorum. Replicas that do not respond are then "
+            "'true', together with 'entries=true', to read every replica instead of a quorum. Replicas that do not respond are then "
             + "reported in 'coverage' instead of failing the request",
         KeyApi.DelimiterParameter =>
             "Lists only: groups the keys that contain this text after the prefix into folders, which are returned in 'prefixes'. "
             + "Not valid with 'allReplicas'",
         KeyApi.SizesParameter =>
-            "Lists only: 'true' to return the size of each key's values in 'sizes', without reading them. Not valid with 'values'",
+            "Lists only: 'true' to return the size of each key's values in 'sizes', without reading them. Not valid with 'entries'",
         KeyApi.StartParameter => "Only keys from this one on, in byte order. It need not exist, but cannot be empty. Not valid on a watch",
         KeyApi.EndParameter => "Only keys below this one, in byte order. It need not exist, but cannot be empty. Not valid on a watch",
         KeyApi.ReverseParameter =>

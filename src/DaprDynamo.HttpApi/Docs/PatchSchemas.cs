@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using Microsoft.OpenApi;
 
 namespace DaprDynamo.HttpApi.Docs;
@@ -25,6 +26,17 @@ internal static class PatchSchemas
         {
             Description = "A JSON Merge Patch (RFC 7396). Objects are merged, null removes a member, and any other value replaces it.",
             Examples = [JsonNode.Parse("""{"city":"Oslo","phone":null}""")!],
+        });
+        document.AddComponent(ApiSchemas.PatchRequestBody, new OpenApiSchema
+        {
+            Type = JsonSchemaType.Object,
+            Description = "A patch of either kind. Set exactly one property.",
+            Properties = new Dictionary<string, IOpenApiSchema>
+            {
+                [KeyApiOptions.JsonPatch] = new OpenApiSchemaReference(ApiSchemas.JsonPatch, document),
+                [KeyApiOptions.MergePatch] = Describe(type: null, "A JSON Merge Patch (RFC 7396)."),
+            },
+            Examples = [JsonNode.Parse("""{"mergePatch":{"city":"Oslo"}}""")!],
         });
     }
 

@@ -65,12 +65,9 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
             return reference;
         }
 
-        var schema = property switch
-        {
-            { CustomConverter: NumberOrStringConverter } => CreateStringOr(JsonSchemaType.Number),
-            { Name: "keys" } => new() { Type = JsonSchemaType.Array, Items = CreateListedKeySchema() },
-            _ => CreateValueSchema(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType),
-        };
+        var schema = property.CustomConverter is NumberOrStringConverter
+            ? CreateStringOr(JsonSchemaType.Number)
+            : CreateValueSchema(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
         schema.Description = description;
 
         // Declare optional numbers and flags as nullable. Otherwise generated clients cannot distinguish 0 from absent, and send
@@ -82,14 +79,6 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
 
         return schema;
     }
-
-    private OpenApiSchema CreateListedKeySchema() => new()
-    {
-        AnyOf = [new OpenApiSchema { Type = JsonSchemaType.String }, new OpenApiSchemaReference(ApiSchemas.KeyEntry, document)],
-
-        // This restricts nothing, but makes NSwag leave the item untyped. It has no unions, and could otherwise read only one kind of list.
-        OneOf = [new OpenApiSchema { Description = "A key, with or without its values" }],
-    };
 
     private OpenApiSchema CreateValueSchema(Type type) => type switch
     {

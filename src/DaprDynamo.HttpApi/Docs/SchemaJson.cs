@@ -5,5 +5,5 @@ namespace DaprDynamo.HttpApi.Docs;
 
 /// <summary>The types of <see cref="KeyApiSchemas"/> that <see cref="KeyApiJsonContext"/> lacks, because no program sends them.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
-[JsonSerializable(typeof(KeyPageResponse<RawJson>))]
+[JsonSerializable(typeof(KeyPageResponse<string>))]
 internal sealed partial class SchemaJson : JsonSerializerContext;

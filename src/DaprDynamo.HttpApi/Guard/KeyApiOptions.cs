@@ -24,10 +24,10 @@ public static class KeyApiOptions
     /// <summary>The name of the JSON property that makes a batch a transaction.</summary>
     public const string Atomic = "atomic";
 
-    /// <summary>The name of the JSON property that holds a batch operation's JSON Patch.</summary>
+    /// <summary>The name of the JSON property that holds a JSON Patch.</summary>
     public const string JsonPatch = "jsonPatch";
 
-    /// <summary>The name of the JSON property that holds a batch operation's merge patch.</summary>
+    /// <summary>The name of the JSON property that holds a merge patch.</summary>
     public const string MergePatch = "mergePatch";
 
     /// <summary>The name of the parameter <c>create</c> in a batch operation, where <c>create</c> is a verb.</summary>
@@ -90,6 +90,7 @@ public static class KeyApiOptions
         new(KeyApi.AfterParameter) { EndpointsAcceptingInQuery = List | DeletePrefix },
         new(KeyApi.LimitParameter) { EndpointsAcceptingInQuery = List },
         new(KeyApi.ValuesParameter) { EndpointsAcceptingInQuery = List, IsFlag = true },
+        ListOption(KeyApi.EntriesParameter) with { IsFlag = true },
         new(KeyApi.FromParameter)
         {
             HeaderName = KeyApi.LastEventIdHeader,
@@ -103,8 +104,8 @@ public static class KeyApiOptions
         ListOption(KeyApi.DelimiterParameter),
         new(KeyApi.NotAfterHeader) { HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = SingleKey | DeletePrefix | Batch },
         ListOption(KeyApi.SizesParameter) with { IsFlag = true },
-        new(JsonPatch) { EndpointsAcceptingInJson = BatchPatch },
-        new(MergePatch) { EndpointsAcceptingInJson = BatchPatch },
+        new(JsonPatch) { EndpointsAcceptingInJson = Patch | BatchPatch },
+        new(MergePatch) { EndpointsAcceptingInJson = Patch | BatchPatch },
         new(PatchApi.CreateParameter) { EndpointsAcceptingInQuery = Patch, IsFlag = true },
         new(CreateIfMissing) { EndpointsAcceptingInJson = BatchPatch, IsFlag = true },
         new(PatchApi.InitialTimeToLiveParameter) { EndpointsAcceptingInQuery = Patch, EndpointsAcceptingInJson = BatchPatch },

@@ -84,7 +84,8 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
     private static bool IsBulkRead(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method)
         && RequestDescription.Of(context.Request).IsCollection
-        && context.Request.Query[KeyApi.ValuesParameter].Any(value => value != "false");
+        && context.Request.Query[KeyApi.ValuesParameter].Concat(context.Request.Query[KeyApi.EntriesParameter])
+            .Any(value => value != "false");
 
     private static string KeyOf(RequestDescription request) => KeyTarget.Parse(request.Target, throughSidecar: false).Key?.ToString() ?? "";
 

@@ -67,6 +67,12 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         using var writer = new Utf8JsonWriter(body, WriterOptions);
         writer.WriteStartObject();
         writer.WriteStartArray("keys");
+        if (request.UsesEntries)
+        {
+            writer.WriteEndArray();
+            writer.WriteStartArray("entries");
+        }
+
         if (request.IncludesValues)
         {
             (next, var problem) = await WriteValuesAsync(writer, page, request, cancellationToken);

@@ -15,7 +15,9 @@ internal static class PatchProblems
         $"A patch must be uncompressed UTF-8, sent with 'Content-Type: {PatchApi.JsonPatchMediaType}' for an array of operations, "
         + $"or '{PatchApi.MergePatchMediaType}' for an object to merge.");
 
-    internal static Problem NotOneDocument { get; } = Malformed("A 'patch' needs either 'jsonPatch' or 'mergePatch'.");
+    internal static Problem NotOneDocument { get; } = Malformed(
+        "A patch needs either 'jsonPatch' or 'mergePatch'. "
+        + $"A PATCH can also send the document alone, as '{PatchApi.JsonPatchMediaType}' or '{PatchApi.MergePatchMediaType}'.");
 
     internal static Problem BadCreate { get; } = Problem.BadRequest("'create' must be 'true' or 'false'.");
 

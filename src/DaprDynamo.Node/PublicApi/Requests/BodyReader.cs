@@ -116,7 +116,7 @@ internal static class BodyReader
         _ => null,
     };
 
-    private static bool IsJson(HttpRequest request) =>
+    internal static bool IsJson(HttpRequest request) =>
         HasContent(request, SiblingsWrites.IsRequested(request) ? KeyApi.SiblingsMediaType : "application/json");
 
     /// <summary>Returns whether the body is declared as uncompressed UTF-8 of a media type.</summary>

@@ -57,7 +57,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         }
 
         var patchFormat = endpoint == KeyEndpoint.Patch ? BodyReader.PatchFormatOf(request) : null;
-        if (endpoint == KeyEndpoint.Patch && patchFormat is null)
+        if (endpoint == KeyEndpoint.Patch && patchFormat is null && !BodyReader.IsJson(request))
         {
             context.Response.Headers["Accept-Patch"] = $"{PatchApi.JsonPatchMediaType}, {PatchApi.MergePatchMediaType}";
             return (null, PatchProblems.WrongContentType);
@@ -73,7 +73,12 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
                 return (null, problem);
             }
 
-            var body = patchFormat is { } format ? WriteBody.ParsePatch(bytes, format) : WriteBody.Parse(bytes, endpoint);
+            var body = (endpoint, patchFormat) switch
+            {
+                (_, { } format) => WriteBody.ParsePatch(bytes, format),
+                (KeyEndpoint.Patch, _) => WriteBody.ParseWrappedPatch(bytes),
+                _ => WriteBody.Parse(bytes, endpoint),
+            };
             return body.Problem is { } notAccepted
                 ? (null, notAccepted)
                 : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);

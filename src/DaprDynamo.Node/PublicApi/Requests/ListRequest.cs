@@ -27,6 +27,9 @@ internal sealed record ListRequest(ScanRange Range)
     /// <summary>Whether the list includes the values.</summary>
     internal bool IncludesValues { get; private init; }
 
+    /// <summary>Whether the keys with their values are returned in <c>entries</c> instead of <c>keys</c>.</summary>
+    internal bool UsesEntries { get; private init; }
+
     /// <summary>Whether the list includes the size of each key's values.</summary>
     internal bool IncludesSizes { get; private init; }
 
@@ -111,6 +114,17 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, BadFlag(KeyApi.ValuesParameter));
         }
 
+        if (!TryReadFlag(parameters, KeyApi.EntriesParameter, out var usesEntries))
+        {
+            return (null, BadFlag(KeyApi.EntriesParameter));
+        }
+
+        if (usesEntries && hasValues)
+        {
+            return (null, Problem.BadRequest("'entries' is not valid with 'values'."));
+        }
+
+        hasValues |= usesEntries;
         if (!TryReadFlag(parameters, KeyApi.SizesParameter, out var hasSizes))
         {
             return (null, BadFlag(KeyApi.SizesParameter));
@@ -118,7 +132,7 @@ internal sealed record ListRequest(ScanRange Range)
 
         if (hasSizes && hasValues)
         {
-            return (null, Problem.BadRequest("'sizes' is not valid with 'values'."));
+            return (null, Problem.BadRequest("'sizes' is not valid with 'values' or 'entries'."));
         }
 
         if (!TryReadFlag(parameters, KeyApi.AllReplicasParameter, out var readsAll))
@@ -128,7 +142,7 @@ internal sealed record ListRequest(ScanRange Range)
 
         if (readsAll && !hasValues)
         {
-            return (null, Problem.BadRequest("'allReplicas' is not valid without 'values=true'."));
+            return (null, Problem.BadRequest("'allReplicas' is not valid without 'values=true' or 'entries=true'."));
         }
 
         if (readsAll && consistency != default)
@@ -157,6 +171,7 @@ internal sealed record ListRequest(ScanRange Range)
             Limit = limit,
             Consistency = consistency,
             IncludesValues = hasValues,
+            UsesEntries = usesEntries,
             IncludesSizes = hasSizes,
             IncludesChangesFrom = hasChangesFrom,
             ReadsAllReplicas = readsAll,

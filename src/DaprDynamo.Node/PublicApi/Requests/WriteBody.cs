@@ -15,6 +15,7 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalContextToken)
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 1 };
+    private static readonly WriteBody Empty = new(Value: null, CausalContextToken: null);
 
     /// <summary>The error for the first property that the endpoint does not take; null if there is none.</summary>
     internal Problem? Problem { get; private init; }
@@ -22,7 +23,12 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
     /// <summary>The kind of patch that <see cref="Value"/> holds; null for an ordinary value.</summary>
     internal PatchFormat? PatchFormat { get; init; }
 
-    /// <summary>Parses the body of a patch request, which is the patch document alone.</summary>
+    /// <summary>Parses the JSON body of a patch request, which holds the document in <c>jsonPatch</c> or <c>mergePatch</c>.</summary>
+    /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
+    internal static WriteBody ParseWrappedPatch(ReadOnlyMemory<byte> body) =>
+        BodyReader.Parse(body, ReaderOptions.MaxDepth, ReadWrappedPatch);
+
+    /// <summary>Parses the body of a patch request that is the patch document alone.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
     internal static WriteBody ParsePatch(ReadOnlyMemory<byte> body, PatchFormat format)
     {
@@ -93,6 +99,43 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
         {
             Problem = isUnwrapped ? Problem.MissingValue with { Detail = $"{Problem.MissingValue.Detail} {problem!.Detail}" } : problem,
         };
+    }
+
+    private static WriteBody ReadWrappedPatch(ReadOnlySpan<byte> utf8)
+    {
+        var reader = new Utf8JsonReader(utf8, ReaderOptions);
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+        {
+            return Empty with { Problem = PatchProblems.NotOneDocument };
+        }
+
+        var body = Empty;
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = BodyReader.ReadPropertyName(ref reader);
+            if (name is not (KeyApiOptions.JsonPatch or KeyApiOptions.MergePatch))
+            {
+                return Empty with { Problem = OptionProblems.NotAccepted(name, KeyEndpoint.Patch, OptionLocation.Property) };
+            }
+
+            // Generated clients send null for the property that is not set.
+            if (reader.TokenType == JsonTokenType.Null)
+            {
+                continue;
+            }
+
+            if (body.Value is not null)
+            {
+                return Empty with { Problem = PatchProblems.NotOneDocument };
+            }
+
+            var format = name == KeyApiOptions.JsonPatch ? Core.Patching.PatchFormat.JsonPatch : Core.Patching.PatchFormat.MergePatch;
+            body = Empty with { Value = BodyReader.CopyValue(ref reader), PatchFormat = format };
+        }
+
+        // Read past the closing brace, so that the reader throws if anything follows the object.
+        reader.Read();
+        return body;
     }
 
     /// <summary>

@@ -50,8 +50,14 @@ public sealed class GeneratedClientTests(ContractNodes nodes)
 
                 KeyPage first = await client.ListKeysAsync(prefix, limit: 1);
                 KeyPage second = await client.ListKeysAsync(prefix, after: first.Next);
-                log.AddRange([first.Keys.Single(), second.Keys.Single(), second.Next ?? "end"]);
-                log.Add((await client.ListKeysAsync(prefix, values: "true")).Keys.Count);
+                log.AddRange([first.Keys.Single().ToUpperInvariant()[^1], second.Keys.Single(), second.Next ?? "end"]);
+
+                await client.PatchKeyAsync(key: prefix + "a", body: new PatchRequest { MergePatch = new { n = 4 } });
+                JsonPatch increment = [new PatchOperation { Op = "increment", Path = "/n", Value = 1 }];
+                Patched patched = await client.PatchKeyAsync(key: prefix + "a", body: new PatchRequest { JsonPatch = increment });
+                log.Add(patched.Incremented.Single());
+                KeyEntry entry = (await client.ListKeysAsync(prefix, entries: "true")).Entries.Last();
+                log.Add(entry.Value.Single());
 
                 await client.DeleteKeyAsync(prefix + "a");
                 try
@@ -71,7 +77,7 @@ public sealed class GeneratedClientTests(ContractNodes nodes)
         """;
 
     [Fact]
-    public async Task Client_generated_by_NSwag_writes_reads_and_lists_a_second_page()
+    public async Task Client_generated_by_NSwag_writes_patches_and_lists_without_casts()
     {
         var document = await OpenApiDocument.FromJsonAsync(await nodes.Healthy.GetStringAsync(ApiDocs.DocumentPath));
         var settings = new CSharpClientGeneratorSettings { GenerateOptionalParameters = true };
@@ -91,7 +97,7 @@ public sealed class GeneratedClientTests(ContractNodes nodes)
         var run = Assembly.Load(image.ToArray()).GetType("Program")!.GetMethod("RunAsync")!
             .CreateDelegate<Func<HttpClient, string, Task<string>>>();
 
-        Assert.Equal("2 201 200 404 3 a b end 2 404 1", await run(nodes.Healthy, ContractNodes.NewPrefix()));
+        Assert.Equal("2 201 200 404 3 A b end 5 text 404 1", await run(nodes.Healthy, ContractNodes.NewPrefix()));
     }
 
     [Fact]
@@ -116,7 +122,7 @@ public sealed class GeneratedClientTests(ContractNodes nodes)
             folder, "node_modules/typescript/bin/tsc", "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "client.mts");
         var output = await RunNodeAsync(folder, "client.mjs", nodes.Healthy.BaseAddress!.ToString(), ContractNodes.NewPrefix());
 
-        Assert.Contains("200 5 a 2 2 3", output, StringComparison.Ordinal);
+        Assert.Contains("200 5 a 2 2 {\"count\":5,\"shelf\":1}", output, StringComparison.Ordinal);
     }
 
     private static async Task<string> RunNodeAsync(TempFolder folder, params string[] arguments)

@@ -80,10 +80,10 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         Validate(await nodes.Degraded.CallAsync("POST /v1", Batch("""{"get":"KEYa","quorum":2}""")), 200);
         var first = await CheckAsync(200, $"GET /v1?prefix={_prefix}&limit=1");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&after={first["next"]}");
-        await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true&allReplicas=true");
+        await CheckAsync(200, $"GET /v1?prefix={_prefix}&entries=true&allReplicas=true");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&delimiter=a");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&sizes=true");
-        var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true")).Json["keys"]!.AsArray();
+        var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&entries=true")).Json["entries"]!.AsArray();
         await CheckAsync(200, $"DELETE /v1?prefix={_prefix}");
         await CheckAsync(400, "DELETE /v1");
 

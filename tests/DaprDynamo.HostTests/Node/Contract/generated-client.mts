@@ -1,6 +1,6 @@
 // GeneratedClientTests compiles this program against the types that it generates as api.d.ts.
 import createClient from "openapi-fetch";
-import type { components, paths } from "./api.js";
+import type { paths } from "./api.js";
 
 declare const process: { argv: string[] };
 const [baseUrl, prefix] = process.argv.slice(2);
@@ -24,17 +24,15 @@ const patch = await client.PATCH("/v1/{key}", {
 });
 log.push(patch.data?.incremented);
 
-for (const values of [false, true]) {
-    const page = await client.GET("/v1", { params: { query: { prefix, values, sizes: !values, limit: 1 } } });
-    log.push(page.data?.keys.map(item => (typeof item === "string" ? item.slice(prefix.length) : item.value)));
-}
+const names = await client.GET("/v1", { params: { query: { prefix, sizes: true, limit: 1 } } });
+log.push(names.data?.keys.map(key => key.slice(prefix.length)));
+const page = await client.GET("/v1", { params: { query: { prefix, entries: true, limit: 1 } } });
+log.push(page.data?.entries?.map(entry => entry.value));
 
 const counted = await client.DELETE("/v1", { params: { query: { prefix, dryRun: true } } });
 log.push(counted.data?.count);
 
-// Code for the document of release 0.5.0 passes strings, and casts the listed keys.
-await client.PUT("/v1/{key}", { params: { path, query: { overwrite: String(true), ttl: "600" } }, body: { value: 3 } });
-const listed = await client.GET("/v1", { params: { query: { prefix, values: "true" } } });
-log.push((listed.data?.keys as components["schemas"]["KeyEntry"][])[0].value);
+const merged = await client.PATCH("/v1/{key}", { params: { path: { key: `${prefix}b` } }, body: { mergePatch: { shelf: 1 } } });
+log.push(JSON.stringify(merged.data?.value?.[0]));
 
 console.log(log.join(" "));
