@@ -25,7 +25,7 @@ public static class ApiDocs
     private const string DocumentName = "v1";
 
     /// <summary>The JSON metadata of the key API's types. A host without reflection must add it to its HTTP JSON options.</summary>
-    public static IJsonTypeInfoResolver SchemaTypes { get; } = JsonTypeInfoResolver.Combine(KeyApiJsonContext.Default, SchemaJson.Default);
+    public static IJsonTypeInfoResolver SchemaTypes { get; } = KeyApiJsonContext.Default;
 
     /// <summary>
     /// Registers the OpenAPI document. It describes the host's typed endpoints, its health endpoints and the given operations.

@@ -34,7 +34,7 @@ internal static class KeyApiSchemas
         new(ApiSchemas.PutRequestBody, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
         new(ApiSchemas.SiblingsRequestBody, typeof(KeySiblingsRequest), """{"siblings":[{"value":1},{"value":2,"ttl":600}]}"""),
         new("Sibling", typeof(SiblingRequest), $$"""{"value":{{ExampleValueJson}},"ttl":"2030-01-31T12:00:00Z"}"""),
-        new(ApiSchemas.KeyPage, typeof(KeyPageResponse<string>),
+        new(ApiSchemas.KeyPage, typeof(KeyNamePageResponse),
             """{"keys":["orders/4711","orders/4712"],"next":"orders/4712","changesFrom":"AQZub2RlLTE"}"""),
         new(ApiSchemas.KeyEntry, typeof(KeyEntryResponse), $$"""{"key":"orders/4711",{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),
         new("KeyRange", typeof(KeyRangeResponse), """{"start":"readings/2030-03","end":"readings/2030-04","reverse":false}"""),

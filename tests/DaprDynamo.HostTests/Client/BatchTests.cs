@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Http.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
@@ -122,6 +124,26 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         await store.Client().BatchAsync(batch);
 
         Assert.Single(creates, create => create.Result.Created);
+    }
+
+    [Theory]
+    [InlineData(504, ProblemTypes.QuorumNotReached, new[] { KeyApi.MaxBatchOperations })]
+    [InlineData(503, ProblemTypes.Overloaded, new int[0])]
+    public async Task Later_request_of_a_batch_does_not_overtake_a_failed_write(int status, string type, int[] stored)
+    {
+        var key = $"ordered/{status}";
+        var batch = new KeyBatch();
+        Enumerable.Range(0, KeyApi.MaxBatchOperations + 1).ToList().ForEach(number => batch.Overwrite(key, number));
+        var notStarted = Enumerable.Repeat(new { status = 503, type = ProblemTypes.NotStarted }, KeyApi.MaxBatchOperations - 1);
+        var results = notStarted.Prepend(new { status, type });
+        using var failed = new HttpResponseMessage { Content = JsonContent.Create(new { results }) };
+        var batchCount = 0;
+        var client = store.Client(new InterceptingHandler((request, send) =>
+            request.Method == HttpMethod.Post && ++batchCount == 1 ? Task.FromResult(failed) : send()));
+
+        await Record.ExceptionAsync(() => client.BatchAsync(batch));
+
+        Assert.Equal(stored, (await client.GetAsync<int>(key)).Siblings);
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class CombinedCallTests(RunningStore store) : IClassFixture<Runnin
         Assert.Equal(1, gate.BatchCount);
         using var plain = new HttpClient { BaseAddress = node.Address };
         await Poll.ForValueAsync(
-            async () => (await plain.GetFromJsonAsync<JsonNode>("/telemetry/events?view=requests"))!["events"]!.AsArray()
+            async () => (await plain.GetFromJsonAsync<JsonNode>("/telemetry/events"))!["events"]!.AsArray()
                 .Select(static each => $"{each!["key"]} {each["traceId"]}"),
             events => !expected.Except(events).Any(),
             "The node does not report each call under its trace ID.");

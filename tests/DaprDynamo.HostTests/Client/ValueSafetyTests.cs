@@ -20,10 +20,10 @@ public sealed class ValueSafetyTests(RunningStore store) : IClassFixture<Running
         field ??= new(new HttpClient(), LongTimeouts.Client with { BaseAddress = store.Address }, new FakeTimeProvider(), _logger);
 
     [Fact]
-    public async Task Read_throws_after_an_increment_of_a_path_in_another_case()
+    public async Task Read_throws_after_a_patch_has_added_a_member_in_another_case()
     {
         await Client.OverwriteAsync(_key, new Badge(41));
-        await Client.IncrementAsync(_key, path: "/Unread");
+        await Client.PatchAsync(_key, new KeyPatch().Add("/Unread", 1));
 
         var failure = await Assert.ThrowsAsync<JsonException>(() => Client.GetAsync<Badge>(_key));
 

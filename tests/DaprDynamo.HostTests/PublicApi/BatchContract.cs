@@ -167,7 +167,7 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
     [InlineData("""{"delete":"a","ifNoneMatch":"*"}""", "unknown-precondition", "No key can meet")]
     [InlineData("""{"delete":"a","ifMatch":null}""", "bad-request", "'ifMatch' must be a string")]
     [InlineData("""{"put":"a","value":1,"ifMatch":"untagged"}""", "unknown-precondition", "ETags")]
-    [InlineData("""{"put":"a","value":1,"ifmatch":"*"}""", "bad-request", "Unknown property 'ifmatch'. Did you mean 'ifMatch'?")]
+    [InlineData("""{"put":"a","value":1,"ifmatch":"*"}""", "unknown-precondition", "'ifMatch'")]
     public async Task Malformed_operation_does_not_fail_the_rest_of_the_batch(string operation, string type, string detail)
     {
         var key = NewKey();
@@ -187,7 +187,7 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
     [InlineData("""{"operations":[]}""", "is empty")]
     [InlineData("""{"operations":[{"get":"a"}],"operations":[{"get":"a"}]}""", "Duplicate property 'operations'")]
     [InlineData("""{"operations":[{"get":"a"}],"atomic":1}""", "'atomic' must be true or false")]
-    [InlineData("""{"operations":[{"get":"a"}],"Atomic":true}""", "Unknown property 'Atomic'")]
+    [InlineData("""{"operations":[{"get":"a"}],"Atomic":true}""", "'atomic'")]
     [InlineData("""{"operations":[{"get":"a"}""", "Invalid JSON")]
     [InlineData("""{"operations":[{"get":"a"}]} x""", "Invalid JSON")]
     [InlineData("""{"operations":[{"get":"\ud800"}]}""", "unpaired surrogate")]

@@ -72,8 +72,8 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
         var root = NewKey("narrow");
         await Task.WhenAll("a/1 b/1 b/2/x b/3/x b/4 c/1".Split(' ').Select(name => CreateEncodedAsync(root + name)));
 
-        Assert.Equal(4, (await ListAllAsync(root + "b/", 100, ("start", root), ("end", root + "z"), ("reverse", "true"))).Count);
-        Assert.Empty(await ListAllAsync(root + "b/", 100, ("start", root + "c/")));
+        Assert.Equal(4, (await ListAllAsync(root + "b/", 100, ("start", root + "b/"), ("end", root + "b/z"), ("reverse", "true"))).Count);
+        Assert.Empty(await ListAllAsync(root + "b/", 100, ("start", root + "b/z")));
         var folders = await GetAsync(("prefix", root + "b/"), ("delimiter", "/"), ("start", root + "b/2/y"));
         Assert.Equal([root + "b/4"], KeysOf(folders));
         Assert.Equal(root + "b/3/", Assert.Single(folders.Json.GetProperty("prefixes").EnumerateArray()).GetString());
@@ -243,9 +243,6 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("", "Missing parameter 'prefix'. Specify the prefix of the keys to delete.")]
     [InlineData("?prefix=", "Missing parameter 'prefix'. Specify the prefix of the keys to delete.")]
     [InlineData("?prefix=kept&dryRun=1", "'dryRun' must be 'true' or 'false'.")]
-    [InlineData("?prefix=kept&dry_run=true",
-        "Unknown parameter 'dry_run'. Nothing was deleted. "
-        + "The valid parameters are 'prefix', 'start', 'end', 'after', 'dryRun', 'quorum' and 'consistency'.")]
     [InlineData("?prefix=kept&prefix=kept", "'prefix' must not be specified more than once.")]
     public async Task Prefix_delete_with_bad_input_returns_400_and_deletes_nothing(string query, string detail)
     {

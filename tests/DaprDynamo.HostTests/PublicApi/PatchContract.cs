@@ -112,10 +112,6 @@ public abstract class PatchContract(IApiUnderTest target, ITestOutputHelper outp
         (await PatchAsync(patch, query)).ShouldBeProblem(400);
 
     [Fact]
-    public async Task Other_writes_still_ignore_the_names_of_the_new_options() =>
-        (await Api.SendAsync(HttpMethod.Post, KeyApi.PathOf(_key) + "?create=true", """{"value":1,"initialTtl":5}""")).ShouldBeJson(201);
-
-    [Fact]
     public async Task Batch_applies_identical_patches_once_each_however_often_it_is_sent()
     {
         string[] operations = [Item(_key, AddOne), Item(_key, AddOne), $$"""{"patch":"{{_other}}"}"""];

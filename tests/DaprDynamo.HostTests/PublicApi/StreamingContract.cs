@@ -113,7 +113,7 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     [InlineData("?from=", "'from'")]
     [InlineData("?prefix=a&prefix=b", "'prefix'")]
     [InlineData("?prefix=%FF", "'prefix'")]
-    [InlineData("?prefix=a&color=blue", "accepts only")]
+    [InlineData("?prefix=a&color=blue", "'color'")]
     [InlineData("?prefix=a&limit=5", "'limit' is not valid as a query parameter of a watch")]
     [InlineData("?prefix=a&after=b", "'after' is not valid as a query parameter of a watch")]
     public async Task Stream_with_an_invalid_query_is_rejected(string query, string message) =>

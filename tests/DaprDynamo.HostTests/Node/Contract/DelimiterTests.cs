@@ -11,7 +11,7 @@ public sealed class DelimiterTests(ContractNodes nodes)
 
     [Theory]
     [InlineData("", "a c d- | b/ d/")]
-    [InlineData("&encoding=base64url&quorum=1&consistency=strong", "a c d- | b/ d/")]
+    [InlineData("&quorum=1&consistency=strong", "a c d- | b/ d/")]
     [InlineData("&values=true", "a c d- | b/ d/")]
     [InlineData("&after=PREFIXb/", "c d- | d/")]
     [InlineData("&after=PREFIXb/1", "c d- | b/ d/")]

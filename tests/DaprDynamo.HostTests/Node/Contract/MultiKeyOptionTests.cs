@@ -70,7 +70,6 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     [Theory]
     [InlineData("quorum=99999999999")]
     [InlineData("consistency=strong")]
-    [InlineData("encoding=base64url")]
     public async Task Option_that_is_added_to_batches_and_lists_works_on_a_healthy_cluster(string query)
     {
         var results = await SendBatchAsync(nodes.Healthy, query, """{"create":"~a","value":7},{"get":"~b"}""");

@@ -158,7 +158,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData(
         "listKeys",
-        "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter sizes start end reverse changesFrom")]
+        "prefix after limit entries from Last-Event-ID allReplicas quorum consistency delimiter sizes start end reverse changesFrom")]
     [InlineData("deleteKeys", "prefix after dryRun quorum consistency start end X-Dynamo-Not-After")]
     [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl X-Dynamo-Not-After")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(
@@ -200,11 +200,6 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
 
         // A round trip through the source-generated record must preserve the response, except that UTC is written as +00:00, not Z.
         var type = KeyApiSchemas.All.Single(record => _strict.Definitions[record.Name] == schema).Type;
-        if (type == typeof(KeyPageResponse<RawJson>))
-        {
-            type = reply.Target.Contains("values=", StringComparison.Ordinal) ? typeof(KeyEntryPageResponse) : typeof(KeyNamePageResponse);
-        }
-
         var copy = JsonSerializer.Serialize(JsonSerializer.Deserialize(reply.Text, type, ApiJson.Context), type, ApiJson.Context);
         Assert.True(JsonNode.DeepEquals(reply.Json, JsonNode.Parse(copy.Replace("+00:00", "Z", StringComparison.Ordinal))), copy);
     }

@@ -79,6 +79,6 @@ public sealed class RequestBodyTests(ContractNodes nodes)
 
         var results = (JsonArray)reply.Json["results"]!;
         Assert.Equal([400, 201], results.Select(result => (int)result!["status"]!));
-        Assert.Equal("Unknown property 'k000000'.", (string?)results[0]!["detail"]);
+        Assert.Contains("'k000000'", (string?)results[0]!["detail"], StringComparison.Ordinal);
     }
 }

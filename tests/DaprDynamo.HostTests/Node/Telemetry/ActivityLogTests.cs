@@ -230,7 +230,8 @@ public sealed class ActivityLogTests
         foreach (var parts in requests.Select(request => request.Split(' ')))
         {
             using var request = new HttpRequestMessage(new HttpMethod(parts[0]), parts[1]);
-            request.Content = parts[0] == "POST" ? new StringContent("""{"value":1}""", null, "application/json") : null;
+            var isCreate = parts[0] == "POST" && parts[1].StartsWith("/v1", StringComparison.Ordinal);
+            request.Content = isCreate ? new StringContent("""{"value":1}""", null, "application/json") : null;
             request.Headers.Add("traceparent", $"00-{TraceId}-00f067aa0ba902b7-01");
             using var response = await node.Http.SendAsync(request);
         }

@@ -26,7 +26,7 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     [InlineData("GET", "/v1/YS9i?encoding=base64url", null, "get", "a/b", 404)]
     [InlineData("GET", "/v1/cart?quorum=x", null, "get", "cart", 400)]
     [InlineData("BREW", "/v1/cart", Value, "other", "cart", 405)]
-    [InlineData("PATCH", "/v1/cart", Value, "patch", "cart", 415)]
+    [InlineData("PATCH", "/v1/cart", Value, "patch", "cart", 400)]
     public async Task Request_is_one_event_with_its_operation_and_caller(
         string method, string path, string? body, string operation, string key, int status)
     {

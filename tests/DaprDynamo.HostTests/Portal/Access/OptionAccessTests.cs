@@ -40,7 +40,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             sendBatch: X-Dynamo-Not-After, create, put, patch, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match, X-Dynamo-Not-After
-            listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
+            listKeys: prefix, after, limit, entries, allReplicas, quorum, consistency, delimiter
             listKeys: sizes, start, end, reverse, changesFrom
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar
@@ -49,7 +49,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
             sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, check, get.quorum
-            sendBatch: get.consistency, get.ifMatch, get.ifNoneMatch, get.traceId, get.value, get.idempotencyKey, get.overwrite, get.clock
+            sendBatch: get.consistency, get.ifMatch, get.ifNoneMatch, get.traceId, get.value, get.clock, get.idempotencyKey, get.overwrite
         """;
 
     private const string BatchGetPrefix = "get.";
@@ -91,7 +91,8 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         Assert.NotEmpty(constants);
 
         // POST /backups/changes counts as a write whatever its options, so the tests of whole routes cover it.
-        Assert.Subset(options.Concat([KeyApi.UpToParameter, KeyApi.PauseParameter]).ToHashSet(), constants);
+        // The document has 'entries' in place of 'values'.
+        Assert.Subset(options.Concat([KeyApi.UpToParameter, KeyApi.PauseParameter, KeyApi.ValuesParameter]).ToHashSet(), constants);
     }
 
     /// <summary>
@@ -119,7 +120,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "ttl" or "initialTtl" => 90_000,
         "jsonPatch" or "mergePatch" => Array.Empty<int>(),
         KeyApi.NotAfterHeader => long.MaxValue,
-        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "create" or "createIfMissing" => true,
+        "overwrite" or "entries" or "sizes" or "allReplicas" or "dryRun" or "create" or "createIfMissing" => true,
         "delimiter" => "/",
         "encoding" => "base64url",
         "consistency" => "strong",
@@ -188,7 +189,8 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     {
         var name = operation.Id == "createKey" ? $"{key}-new" : key;
         var inPath = option == "encoding" ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes(name)) : name;
-        var query = operation.Parameters.Any(parameter => parameter.Name == "prefix") && option != "prefix" ? $"prefix={key}&" : "";
+        var prefix = option == "after" ? key[..^1] : key;
+        var query = operation.Parameters.Any(parameter => parameter.Name == "prefix") && option != "prefix" ? $"prefix={prefix}&" : "";
 
         // Send allReplicas together with values. Alone it is a bad request for every caller, which shows nothing about their rights.
         query += option == "allReplicas" ? "values=true&" : "";
@@ -211,6 +213,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         {
             { Id: "sendBatch" } => BatchOf(option, key, state),
             { Body: null } => null,
+            _ when option is "overwrite" or "If-None-Match" => """{"value":2}""",
             _ => JsonSerializer.Serialize(new { value = 2, clock = state.Clock }),
         };
         var path = operation.Path.Replace("{key}", inPath, StringComparison.Ordinal);

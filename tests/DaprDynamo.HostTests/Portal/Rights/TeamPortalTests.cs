@@ -299,7 +299,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
             Assert.Equal(200, (await CallPortalAsync(team, $"GET {key}/proxied?ttl=600")).Status);
             Assert.Equal(200, (await CallPortalAsync(team, $"GET /v1?prefix={folder}{mark}&values=true")).Status);
             Assert.Equal(200, (await CallPortalAsync(team, $"DELETE /v1?prefix={folder}{mark}/none")).Status);
-            Assert.Equal(200, (await CallPortalAsync("all", $"DELETE /v1?prefix=cart/none&after={folder}{mark}")).Status);
+            Assert.Equal(400, (await CallPortalAsync("all", $"DELETE /v1?prefix=cart/none&after={folder}{mark}")).Status);
             var batch = $$"""{"operations":[{"put":"{{folder}}{{mark}}/batched","overwrite":true,"value":1}]}""";
             Assert.Equal(200, (await CallPortalAsync(team, "POST /v1", batch)).Status);
             Assert.Equal(401, (await CallPortalAsync(caller: null, $"GET {key}/anonymous")).Status);

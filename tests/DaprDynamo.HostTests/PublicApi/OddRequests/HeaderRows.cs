@@ -95,7 +95,7 @@ internal static class HeaderRows
     private static IEnumerable<OddRequest> Verbs =>
     [
         new("verb: HEAD", at => at.Request($"HEAD /v1/{at.WrittenKey}", null), 200) { IsHead = true },
-        new("verb: PATCH", at => at.Request($"PATCH /v1/{at.WrittenKey}", Body, Json), 415),
+        new("verb: PATCH", at => at.Request($"PATCH /v1/{at.WrittenKey}", Body, Json), 400),
         new("verb: OPTIONS", at => at.Request($"OPTIONS /v1/{at.WrittenKey}", null), 405),
         new("verb: TRACE", at => at.Request($"TRACE /v1/{at.WrittenKey}", null), 405),
         new("verb: unknown", at => at.Request($"BREW /v1/{at.WrittenKey}", null), 405),
