@@ -87,7 +87,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var orderedWrites = new OrderedWriteCoordinator(node, reads, writes, local.Records, _proposer);
         var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, orderedWrites, new(node, acceptors, peers.Detector));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
-        var localCoordinator = new OperationGate(node, operations, localReplica, memory, writeGate);
+        var localCoordinator = new OperationGate(node, operations, localReplica, memory, writeGate, _proposer.Chains);
         var coordinators = new CoordinatorClient(node, replicas, memory);
         var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);
         var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);

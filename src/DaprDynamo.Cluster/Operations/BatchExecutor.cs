@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class BatchExecutor(
     NodeContext node, OperationRouter router, ReplicaClient replicas, RingEpochTracker epochs, BulkReadServices bulkReads)
 {
-    private ulong _lastChainId = node.Clock.Now.Session;
+    private ulong _lastChainId = node.Clock.ProcessRunId;
 
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
         IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline,

@@ -15,12 +15,20 @@ namespace DaprDynamo.Cluster.Operations;
 /// up the local record.
 /// </summary>
 internal sealed class OperationGate(
-    NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory, WriteGate gate)
+    NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory, WriteGate gate, WriteChains chains)
 {
     /// <summary>The size that is assumed if the disk is too slow to report the real one: the default limit of a value.</summary>
     internal const int AssumedRecordSizeBytes = 1024 * 1024;
 
-    internal Task<AttemptResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken)
+    internal Task<AttemptResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        operation.Operation is WriteKey { Link: { } link }
+            ? PassInChainAsync(operation, link, cancellationToken)
+            : PassAsync(operation, cancellationToken);
+
+    private Task<AttemptResult> PassInChainAsync(RunningOperation operation, WriteLink link, CancellationToken cancellationToken) =>
+        chains.TrackAsync(link, () => PassAsync(operation, cancellationToken));
+
+    private Task<AttemptResult> PassAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         // A parked write must hold no memory, because the commits for which the pause waits may need it.
         var passing = gate.PassAsync(operation.Operation, operation.Deadline);

@@ -28,19 +28,21 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class Proposer(ProposerServices services, Random random)
 {
-    private readonly WriteChains _chains = new();
     private readonly ProposerDriver[] _drivers =
     [
         .. Enumerable.Range(1, services.Node.Options.ProposerDriverCount)
             .Select(number => new ProposerDriver(services, number, new(random.Next()))),
     ];
 
+    internal WriteChains Chains { get; } = new(services.Node);
+
     /// <summary>The inquiries about transactions that block operations. Answer each with <see cref="EndInquiry"/>.</summary>
     internal ChannelReader<Inquiry> Inquiries => services.Inquiries.Reader;
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
-    internal Task<AttemptResult> ExecuteAsync(RunningOperation operation) =>
-        operation.Operation is WriteKey { Link: { } link } ? ExecuteInChainAsync(operation, link) : Enqueue(new(operation, services.Node));
+    internal Task<AttemptResult> ExecuteAsync(RunningOperation operation) => operation.Operation is WriteKey { Link: { } link }
+        ? ExecuteInChainAsync(operation, link)
+        : Enqueue(new(operation, services.Node));
 
     /// <summary>
     /// Resolves a proposal that was accepted but never committed, by either completing it or replacing it with a newer one.
@@ -74,22 +76,8 @@ internal sealed class Proposer(ProposerServices services, Random random)
         }
     }
 
-    private async Task<AttemptResult> ExecuteInChainAsync(RunningOperation operation, WriteLink link)
-    {
-        if (_chains.Add(link) is not { } chained)
-        {
-            return OperationResult.NotExecuted(OperationStatus.StillQueued, services.Node.SelfId);
-        }
-
-        try
-        {
-            return await Enqueue(new(operation, services.Node) { Chained = chained });
-        }
-        finally
-        {
-            _chains.Remove(link, chained);
-        }
-    }
+    private Task<AttemptResult> ExecuteInChainAsync(RunningOperation operation, WriteLink link) =>
+        Chains.EnqueueInOrderAsync(link, chained => Enqueue(new(operation, services.Node) { Chained = chained }));
 
     private Task<AttemptResult> Enqueue(QueuedOperation queued)
     {
