@@ -29,7 +29,7 @@ public class RecordedMessageTests
         var write = WriteKey.Linearizable(Key.FromUtf8("k"u8.ToArray()), null, "1"u8.ToArray(), Condition.None) with { Link = new(7, 2) };
         var sent = new CoordinateOperation(write, new(3, 4), new(5, 6));
 
-        var received = Assert.IsType<CoordinateOperation>(PeerRequest.Decode(sent.Encode(), "node-1"));
+        var received = Assert.IsType<CoordinateOperation>(PeerRequest.Decode(sent.Encode().ToArray(), "node-1"));
 
         Assert.Equal((write.Link, sent.Id), (((WriteKey)received.Operation).Link, received.Id));
     }
