@@ -49,7 +49,7 @@ public static class DaprDynamoCachingExtensions
     /// <see cref="AddDaprDynamoCache"/>.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="key">The service key of the cache. It selects neither the key prefix nor the client.</param>
+    /// <param name="key">The service key of the cache. The default key prefix is <c>caches/{key}/</c>, with the key URL-encoded.</param>
     /// <param name="configure">
     /// An optional callback that sets the key prefix and selects the client. Caches with the same prefix and cluster share their entries.
     /// </param>
@@ -65,6 +65,8 @@ public static class DaprDynamoCachingExtensions
                 $"An IDistributedCache is already registered under the key '{key}'. Register each cache under a different key.");
         }
 
+        // The prefix is outside that of the default cache, and the encoding removes slashes, so no cache can name another's entry.
+        services.Configure<DaprDynamoCacheOptions>(key, options => options.KeyPrefix = $"caches/{Uri.EscapeDataString(key)}/");
         AddCacheServices(services, key, configure);
         return services.AddKeyedSingleton<IDistributedCache>(
             key, (provider, _) => CreateCache(provider, provider.GetRequiredService<IOptionsMonitor<DaprDynamoCacheOptions>>().Get(key)));

@@ -33,6 +33,24 @@ public sealed class KeyedCacheTests(CacheStore store) : IClassFixture<CacheStore
     }
 
     [Fact]
+    public async Task Caches_without_a_prefix_keep_their_entries_apart()
+    {
+        var application = store.Application(
+            services => services.AddDaprDynamoCache().AddKeyedDaprDynamoCache("a").AddKeyedDaprDynamoCache("a/b"));
+        var (unkeyed, nested) = (application.GetRequiredService<IDistributedCache>(), Keyed("a/b"));
+
+        await Keyed("a").SetAsync("b/apart", [1]);
+
+        Assert.Equal([1], await Keyed("a").GetAsync("b/apart"));
+        Assert.Null(await nested.GetAsync("apart"));
+        Assert.Null(await nested.GetAsync("b/apart"));
+        Assert.Null(await unkeyed.GetAsync("b/apart"));
+        Assert.Null(await unkeyed.GetAsync("a/b/apart"));
+
+        IDistributedCache Keyed(string key) => application.GetRequiredKeyedService<IDistributedCache>(key);
+    }
+
+    [Fact]
     public async Task HybridCache_uses_the_cache_that_its_options_name()
     {
         var application = store.Application(services =>
