@@ -7,8 +7,8 @@ public sealed partial class DaprDynamoClient
 {
     /// <summary>
     /// Sends multiple operations together, which is much faster than sending a request for each. A batch is not a transaction: each
-    /// operation succeeds or fails independently, and reading the <see cref="BatchOperation{T}.Result"/> of a failed operation throws an
-    /// exception. A batch that exceeds the request limits is split into several sequential requests.
+    /// operation succeeds or fails independently, and the writes to one key apply in order. A failed read throws when you access its
+    /// <see cref="BatchOperation{T}.Result"/>. A batch that exceeds the request limits is split into several sequential requests.
     /// </summary>
     /// <example>
     /// <code>
@@ -22,15 +22,19 @@ public sealed partial class DaprDynamoClient
     /// <param name="batch">The operations. After the call, each operation holds its own result.</param>
     /// <param name="cancellationToken">Cancels the request. Writes may still take effect.</param>
     /// <exception cref="DaprDynamoException">
-    /// An entire HTTP request failed. (A large batch is sent as several requests.) Each operation in that request has a
-    /// <see cref="BatchOperation.Failure"/>, and later requests are not sent. <see cref="DaprDynamoException.Outcome"/> applies to the
-    /// failed request only. Operations of earlier requests keep their results.
+    /// A write failed, or an entire HTTP request, after which no further one is sent. Each operation that failed has a
+    /// <see cref="BatchOperation.Failure"/> with its own outcome, and the others keep their results.
     /// </exception>
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return Telemetry.ObserveAsync(
-            "Batch", key: null, () => CreateSender(batch).SendAsync(batch.Operations, cancellationToken), batch.Operations.Count);
+        return Telemetry.ObserveAsync("Batch", key: null, SendAsync, batch.Count);
+
+        async Task SendAsync()
+        {
+            await CreateSender(batch).SendAsync(batch.Operations, cancellationToken).ConfigureAwait(false);
+            batch.ThrowIfWriteFailed();
+        }
     }
 
     /// <summary>Sends each read or linearizable write of a batch as a single request. Each operation then holds its result.</summary>

@@ -13,18 +13,19 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null if the value never expires.</param>
     /// <param name="quorum">
     /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
     /// </param>
-    /// <param name="ttl">
-    /// The time to live, from one second to ten years, rounded up to whole seconds; null if the value never expires.
-    /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>Whether this call created the key, and the key's current values.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<CreateResult<T>> TryCreateAsync<T>(
-        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        await TryCreateAsync(key, value, ValueExpiry.AfterOrNever(ttl), quorum, cancellationToken).ConfigureAwait(false);
+        string key, T value, ValueExpiry? ttl = null, int? quorum = null, CancellationToken cancellationToken = default)
+    {
+        var write = KeyRequest.CreateIfAbsent(key, Values.Serialize(value), quorum, ttl);
+        return await CallAsync("TryCreate", write, response => response.ToCreateResult(value, Json), cancellationToken)
+            .ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Replaces a key's values if its ETag still matches (compare-and-swap). If several callers pass the same ETag, at most one succeeds.
@@ -36,19 +37,20 @@ public sealed partial class DaprDynamoClient
     /// <param name="etag">
     /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> to match any existing value.
     /// </param>
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null to keep the key's expiry.</param>
     /// <param name="quorum">
     /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
-    /// </param>
-    /// <param name="ttl">
-    /// The time to live, from one second to ten years, rounded up to whole seconds; null to keep the current expiry.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>Whether the value was written, and the key's current values.</returns>
     /// <exception cref="ArgumentException"><paramref name="etag"/> is neither a quoted ETag nor <c>*</c>.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<ReplaceResult<T>> TryReplaceAsync<T>(
-        string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        await TryReplaceAsync(key, value, etag, ValueExpiry.AfterOrKeep(ttl), quorum, cancellationToken).ConfigureAwait(false);
+        string key, T value, string etag, ValueExpiry? ttl = null, int? quorum = null, CancellationToken cancellationToken = default)
+    {
+        var write = KeyRequest.ReplaceIfMatch(key, Values.Serialize(value), EntityTags.Parse(etag), quorum, ttl);
+        return await CallAsync("TryReplace", write, response => response.ToReplaceResult(value, Json), cancellationToken)
+            .ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Deletes a key if its ETag still matches. If a response is lost, the client retries with the same idempotency key. The cluster
@@ -77,16 +79,17 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null if the value never expires.</param>
     /// <param name="quorum">
     /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
     /// </param>
-    /// <param name="ttl">
-    /// The time to live, from one second to ten years, rounded up to whole seconds; null if the new value never expires.
-    /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>The value that was written, with its clock and ETag.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
+    /// <exception cref="DaprDynamoRequestException">The expiry is to be kept, but the key has no value (status 412).</exception>
     public async Task<Versioned<T>> OverwriteAsync<T>(
-        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        await OverwriteAsync(key, value, ValueExpiry.AfterOrNever(ttl), quorum, cancellationToken).ConfigureAwait(false);
+        string key, T value, ValueExpiry? ttl = null, int? quorum = null, CancellationToken cancellationToken = default)
+    {
+        var write = KeyRequest.Overwrite(key, Values.Serialize(value), quorum, ttl);
+        return await CallAsync("Overwrite", write, response => response.ToOverwriteResult(value), cancellationToken).ConfigureAwait(false);
+    }
 }

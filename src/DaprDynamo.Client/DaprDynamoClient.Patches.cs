@@ -20,13 +20,10 @@ public sealed partial class DaprDynamoClient
     /// <param name="max">The highest allowed result; null for no limit. A higher result rejects the increment.</param>
     /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
-    /// <returns>
-    /// The new number, or why nothing was changed. Check <see cref="PatchResult.Applied"/> even without a limit: an increment is also
-    /// rejected if its target is not a number, or if the key has siblings.
-    /// </returns>
+    /// <returns>The new number, or which limit or condition has rejected the increment.</returns>
     /// <exception cref="ArgumentException">The key, the path or an option is invalid.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The request failed; see <see cref="DaprDynamoException.Outcome"/>.
+    /// The target is not a number, the key has siblings, or the request failed; see <see cref="DaprDynamoException.Outcome"/>.
     /// </exception>
     public async Task<PatchResult> IncrementAsync(
         string key,
@@ -37,8 +34,8 @@ public sealed partial class DaprDynamoClient
         PatchOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var request = KeyRequest.Patch(key, new KeyPatch().Increment(path, amount, min, max), PatchOptions.ForIncrement(options), Values);
-        return await CallAsync("Increment", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
+        var patch = new KeyPatch().Increment(path, amount, min, max);
+        return await SendPatchAsync("Increment", key, patch, PatchOptions.ForIncrement(options), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -49,16 +46,20 @@ public sealed partial class DaprDynamoClient
     /// <param name="patch">The changes, usually a <see cref="KeyPatch{T}"/>.</param>
     /// <param name="options">The options; null to require an existing key, and to keep its expiry.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
-    /// <returns>Whether the patch was applied, with the results of its increments, or why nothing was changed.</returns>
+    /// <returns>The results of the patch's increments, or which test, limit or condition has rejected it.</returns>
     /// <exception cref="ArgumentException">The key or an option is invalid.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The patch is malformed, or the request failed; see <see cref="DaprDynamoException.Outcome"/>.
+    /// The patch is malformed or does not fit the value, the key is missing, or the request failed;
+    /// see <see cref="DaprDynamoException.Outcome"/>.
     /// </exception>
     public async Task<PatchResult> PatchAsync(
         string key, KeyPatch patch, PatchOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(patch);
-        var request = KeyRequest.Patch(key, patch, options, Values);
-        return await CallAsync("Patch", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
+        return await SendPatchAsync("Patch", key, patch, options, cancellationToken).ConfigureAwait(false);
     }
+
+    private Task<PatchResult> SendPatchAsync(
+        string operation, string key, KeyPatch patch, PatchOptions? options, CancellationToken cancellationToken) => CallAsync(
+        operation, KeyRequest.Patch(key, patch, options, Values), response => patch.ToResult(response, options, Json), cancellationToken);
 }

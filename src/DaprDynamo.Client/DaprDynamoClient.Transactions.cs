@@ -23,8 +23,8 @@ public sealed partial class DaprDynamoClient
     /// <param name="cancellationToken">Cancels the request. The transaction may still take effect.</param>
     /// <returns>Whether the transaction has committed, or which operation's condition was not met.</returns>
     /// <exception cref="DaprDynamoException">
-    /// The transaction failed, or is invalid or too large. <see cref="DaprDynamoException.Outcome"/>
-    /// indicates whether it may have taken effect.
+    /// The transaction failed, is invalid or too large, or has a patch that does not fit its value.
+    /// <see cref="DaprDynamoException.Outcome"/> indicates whether it may have taken effect.
     /// </exception>
     public Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)
     {
@@ -34,9 +34,7 @@ public sealed partial class DaprDynamoClient
             Deadline = transaction.Deadline,
             IdempotencyKey = transaction.IdempotencyKey,
         };
-        var operations = transaction.BatchOperations;
-        return Telemetry.ObserveAsync(
-            "Transact", key: null, () => sender.SendAsync(operations, transaction.Quorum, cancellationToken), transaction.Count);
+        return Telemetry.ObserveAsync("Transact", key: null, () => sender.CommitAsync(transaction, cancellationToken), transaction.Count);
     }
 
     /// <summary>
@@ -44,7 +42,8 @@ public sealed partial class DaprDynamoClient
     /// the keys has changed since. Otherwise, it starts again.
     /// </summary>
     /// <remarks>
-    /// Like <c>UpdateAsync</c>, concurrent calls through one client or registration take turns on the keys that they change.
+    /// Like <c>UpdateAsync</c>, it writes only what the function has changed in a value that it has read, and keeps that value's expiry.
+    /// Concurrent calls through one client or registration take turns on the keys that they change.
     /// </remarks>
     /// <example>
     /// <code>
@@ -67,9 +66,7 @@ public sealed partial class DaprDynamoClient
     /// The transaction failed, or every attempt conflicted with other writes. <see cref="DaprDynamoException.Outcome"/> indicates whether
     /// it may have taken effect.
     /// </exception>
-    /// <exception cref="NotSupportedException">
-    /// A value would be rewritten as a type that stores data which it does not read back. Nothing was written.
-    /// </exception>
+    /// <exception cref="NotSupportedException">A change cannot be applied without losing stored data. Nothing was written.</exception>
     public Task<TransactionResult> TransactAsync(
         IEnumerable<string> keys,
         Action<KeySnapshot, KeyTransaction> update,

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
@@ -53,24 +52,9 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// </param>
     /// <param name="options">The nodes, the token and the timeout.</param>
     /// <param name="time">The time provider for retry delays; null for the system clock.</param>
-    /// <exception cref="ArgumentException"><paramref name="options"/> contains no node and no base address.</exception>
-    public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time = null)
-        : this(http, options, time, logger: null)
-    {
-    }
-
-    /// <summary>
-    /// Creates a client that logs warnings, for example if the cluster refuses to list its nodes, or if an update falls
-    /// back to a non-atomic merge.
-    /// </summary>
-    /// <param name="http">
-    /// The HTTP client that sends the requests. See <see cref="DaprDynamoClient(HttpClient, DaprDynamoClientOptions, TimeProvider)"/>.
-    /// </param>
-    /// <param name="options">The nodes, the token and the timeout.</param>
-    /// <param name="time">The time provider for retry delays; null for the system clock.</param>
     /// <param name="logger">The logger for warnings; null to discard them.</param>
     /// <exception cref="ArgumentException"><paramref name="options"/> contains no node and no base address.</exception>
-    public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time, ILogger? logger)
+    public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time = null, ILogger? logger = null)
         : this(http, options, new ClusterRouter(() => http, options, time ?? TimeProvider.System, logger), time ?? TimeProvider.System)
     {
     }
@@ -89,10 +73,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         Json = options.Json ?? ApiJson.Options;
     }
 
-    /// <summary>
-    /// The serializer options for values. The default is <see cref="DaprDynamoClientOptions.Json"/> or, if that is null, the web defaults.
-    /// </summary>
-    public JsonSerializerOptions Json { get; init; }
+    /// <summary>The application's serializer options for values.</summary>
+    internal JsonSerializerOptions Json { get; init; }
 
     internal ReadablePrefix ReadablePrefix { get; }
 
@@ -104,25 +86,19 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
 
     private ClientTelemetry Telemetry => _keyConnection.Telemetry;
 
-    private ValueWriter Values => new(Json, _keyConnection.Log);
+    private ValueJson Values => ValueJson.For(Json);
 
-    /// <summary>Reads a key with eventual consistency.</summary>
-    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the request.</param>
-    /// <returns>The key's values. If the key has no value, <see cref="Versioned{T}.Exists"/> is false.</returns>
-    public Task<Versioned<T>> GetAsync<T>(string key, int? quorum = null, CancellationToken cancellationToken = default) =>
-        GetAsync<T>(key, ReadConsistency.Eventual, quorum, cancellationToken);
-
-    /// <summary>Reads a key with the specified consistency level.</summary>
+    /// <summary>Reads a key.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="consistency">The consistency level. <see cref="ReadConsistency.Strong"/> makes the read linearizable.</param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <returns>The key's values. If the key has no value, <see cref="Versioned{T}.Exists"/> is false.</returns>
-    [OverloadResolutionPriority(-1)] // Keeps GetAsync(key, default) bound to the other overload instead of being ambiguous.
     public async Task<Versioned<T>> GetAsync<T>(
-        string key, ReadConsistency consistency, int? quorum = null, CancellationToken cancellationToken = default)
+        string key,
+        ReadConsistency consistency = ReadConsistency.Eventual,
+        int? quorum = null,
+        CancellationToken cancellationToken = default)
     {
         var read = KeyRequest.Read(key, consistency, quorum);
         return await CallAsync("Get", read, response => response.ToGetResult<T>(Json), cancellationToken).ConfigureAwait(false);
@@ -159,51 +135,38 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null if the value never expires.</param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>Whether this call created the key, and the key's current values.</returns>
-    public Task<CreateResult<T>> CreateAsync<T>(string key, T value, int? quorum = null, CancellationToken cancellationToken = default) =>
-        CreateAsync(key, value, ValueExpiry.Never, quorum, cancellationToken);
-
-    /// <summary>Creates a key with a time to live. See <see cref="CreateAsync{T}(string, T, int?, CancellationToken)"/>.</summary>
-    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
-    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
-    /// <returns>Whether this call created the key, and the key's current values.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
-    [OverloadResolutionPriority(-1)]
     public async Task<CreateResult<T>> CreateAsync<T>(
-        string key, T value, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
-        await CreateAsync(key, value, ValueExpiry.After(ttl), quorum, cancellationToken).ConfigureAwait(false);
+        string key, T value, ValueExpiry? ttl = null, int? quorum = null, CancellationToken cancellationToken = default)
+    {
+        var write = KeyRequest.Create(key, Values.Serialize(value), quorum, ttl);
+        return await CallAsync("Create", write, response => response.ToCreateResult(value, Json), cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Replaces the values that an earlier read returned. <paramref name="clock"/> identifies that read. Any value that the read did not
-    /// return is kept alongside the new value, as a sibling. The new value never expires.
+    /// return is kept alongside the new value, as a sibling.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the read that this write is based on.</param>
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null to keep the key's expiry.</param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>The clock after the write.</returns>
-    public Task<string> PutAsync<T>(string key, T value, string clock, int? quorum = null, CancellationToken cancellationToken = default) =>
-        PutAsync(key, value, clock, ValueExpiry.Never, quorum, cancellationToken);
-
-    /// <summary>Writes a value with a time to live. See <see cref="PutAsync{T}(string, T, string, int?, CancellationToken)"/>.</summary>
-    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the read that this write is based on.</param>
-    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
-    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
-    /// <returns>The clock after the write.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
-    [OverloadResolutionPriority(-1)]
+    /// <exception cref="DaprDynamoRequestException">
+    /// The expiry is to be kept, but the key has expired or was deleted since the read (status 412).
+    /// </exception>
     public async Task<string> PutAsync<T>(
-        string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
-        await PutAsync(key, value, clock, ValueExpiry.After(ttl), quorum, cancellationToken).ConfigureAwait(false);
+        string key, T value, string clock, ValueExpiry? ttl = null, int? quorum = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(clock);
+        var write = KeyRequest.Put(key, Values.Serialize(value), clock, quorum, ttl);
+        return await CallAsync("Put", write, response => response.ToPutResult(value), cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Deletes a key's values. Without a clock, and while a majority of the key's replicas is healthy, the delete is ordered with the key's

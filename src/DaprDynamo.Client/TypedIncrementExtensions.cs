@@ -18,10 +18,10 @@ public static class TypedIncrementExtensions
     /// <param name="max">The highest allowed result; null for no limit.</param>
     /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
-    /// <returns>The new number, or why nothing was changed. Check <see cref="PatchResult.Applied"/>.</returns>
+    /// <returns>The new number, or which limit or condition has rejected the increment.</returns>
     /// <exception cref="ArgumentException">The key, the path or an option is invalid.</exception>
-    /// <exception cref="NotSupportedException">The client's serializer options do not store the member.</exception>
-    /// <exception cref="DaprDynamoException">The request failed; see <see cref="DaprDynamoException.Outcome"/>.</exception>
+    /// <exception cref="NotSupportedException">The increment would not have the effect that it has in C#.</exception>
+    /// <exception cref="DaprDynamoException">The stored value does not allow the increment, or the request failed.</exception>
     public static Task<PatchResult> IncrementAsync<T>(
         this IDaprDynamoClient client,
         string key,

@@ -144,7 +144,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
         string key, IReadOnlyList<T> values, JsonSerializerOptions? json = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(values);
-        if (values.DistinctBy(value => ValueJson.Serialize(value, json ?? Client.Json)).Count() < 2)
+        if (values.DistinctBy(ValueJson.For(json ?? Client.Json).Serialize).Count() < 2)
         {
             throw new ArgumentException("Siblings need at least two values whose JSON differs.", nameof(values));
         }
@@ -157,7 +157,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
             : (await writer.CreateAsync(key, values[0], cancellationToken: cancellationToken).ConfigureAwait(false)).Current.Clock;
         foreach (var value in values)
         {
-            await writer.PutAsync(key, value, clock!, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await writer.PutAsync(key, value, clock!, ValueExpiry.Never, cancellationToken: cancellationToken).ConfigureAwait(false);
         }
     }
 

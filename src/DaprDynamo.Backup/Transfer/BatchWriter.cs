@@ -131,7 +131,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             return;
         }
 
-        var batch = new KeyBatch { RetriesRejectedOperations = true };
+        var batch = new KeyBatch { RetriesRejectedOperations = true, ChecksEachOperation = true };
         var operations = entries.ConvertAll(each => AddOperation(batch, each));
         DaprDynamoException? batchFailure = null;
         try

@@ -34,7 +34,7 @@ internal sealed class KeyDeleter(IDaprDynamoClient client, TransferOptions optio
     private async Task<List<(string Key, DaprDynamoException Failure)>> AttemptAsync(
         IReadOnlyList<string> keys, CancellationToken cancellationToken)
     {
-        var batch = new KeyBatch { RetriesRejectedOperations = true };
+        var batch = new KeyBatch { RetriesRejectedOperations = true, ChecksEachOperation = true };
         var deletes = keys.Select(key => (Key: key, Operation: batch.TryDelete(key, EntityTagHeaderValue.Any.Tag))).ToList();
         DaprDynamoException? batchFailure = null;
         try

@@ -14,7 +14,7 @@ public abstract class BatchOperation
     /// <summary>The exception with which the operation failed; null if it succeeded or has not been sent.</summary>
     public DaprDynamoException? Failure { get; private protected set; }
 
-    internal abstract KeyRequest CreateRequest(ValueWriter values);
+    internal abstract KeyRequest CreateRequest(ValueJson values);
 
     internal abstract void ApplyResponse(KeyResponse response, JsonSerializerOptions json);
 
@@ -25,11 +25,11 @@ public abstract class BatchOperation
 /// <typeparam name="T">The type of the result.</typeparam>
 public sealed class BatchOperation<T> : BatchOperation
 {
-    private readonly Func<ValueWriter, KeyRequest> _createRequest;
+    private readonly Func<ValueJson, KeyRequest> _createRequest;
     private readonly Func<KeyResponse, JsonSerializerOptions, T> _parseResponse;
     private T? _result;
 
-    internal BatchOperation(Func<ValueWriter, KeyRequest> request, Func<KeyResponse, JsonSerializerOptions, T> read)
+    internal BatchOperation(Func<ValueJson, KeyRequest> request, Func<KeyResponse, JsonSerializerOptions, T> read)
     {
         _createRequest = request;
         _parseResponse = read;
@@ -46,7 +46,7 @@ public sealed class BatchOperation<T> : BatchOperation
         ? _result!
         : throw Failure ?? (Exception)new InvalidOperationException("The operation has not been sent. Call BatchAsync or TransactAsync.");
 
-    internal override KeyRequest CreateRequest(ValueWriter values) => _createRequest(values);
+    internal override KeyRequest CreateRequest(ValueJson values) => _createRequest(values);
 
     internal override void ApplyResponse(KeyResponse response, JsonSerializerOptions json)
     {

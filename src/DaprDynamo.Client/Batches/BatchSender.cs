@@ -29,7 +29,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <inheritdoc cref="KeyRequest.Deadline"/>
     internal DateTimeOffset? Deadline { get; init; }
 
-    private ValueWriter Values => new(json, store.Log);
+    private ValueJson Values => ValueJson.For(json);
 
     /// <summary>Sends reads and linearizable writes as single requests, and stops soon after a failure.</summary>
     internal Task SendIndividuallyAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken) =>

@@ -60,7 +60,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
 
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());
         var overwrite = KeyRequest.Overwrite(
-            StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, ValueExpiry.AfterOrNever(lifetime.TimeToLive));
+            StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, lifetime.TimeToLive);
         await CallAsync("CacheSet", overwrite, ToWasCreated, token).ConfigureAwait(false);
     }
 

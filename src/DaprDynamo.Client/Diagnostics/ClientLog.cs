@@ -1,40 +1,16 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Client.Diagnostics;
 
 /// <summary>
-/// Logs the client's warnings. Their causes tend to persist, so each kind of warning is logged at most once in five minutes, and one about
-/// a type only once. Thread-safe.
+/// Logs the client's warnings. Their causes tend to persist, so each kind of warning is logged at most once in five minutes.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
 {
     private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(5);
 
     private readonly LogRateLimiter<string> _limiter = new(MinLogInterval, time);
-
-    // Entries are never evicted, because the number of types in the program bounds the size.
-    private readonly ConcurrentDictionary<(string Warning, Type Type), bool> _warnedTypes = [];
-
-    internal bool IsEnabled => logger.IsEnabled(LogLevel.Warning);
-
-    internal void WarnMembersHidden(Type actual, Type declared, string member)
-    {
-        var isFirst = _warnedTypes.TryAdd((nameof(WarnMembersHidden), actual), true);
-        if (isFirst)
-        {
-            LogMembersHidden(logger, actual, declared, member);
-        }
-    }
-
-    internal void WarnMembersDropped(Type type, string member)
-    {
-        var isFirst = _warnedTypes.TryAdd((nameof(WarnMembersDropped), type), true);
-        if (isFirst)
-        {
-            LogMembersDropped(logger, type, member);
-        }
-    }
 
     internal void WarnDiscoveryRejected(NodeAddress node, int status, string reason) =>
         LogRateLimited(nameof(WarnDiscoveryRejected), () => LogDiscoveryRefused(logger, node.Name, status, reason));
@@ -79,14 +55,4 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
     [LoggerMessage(6, LogLevel.Warning,
         "Cluster {PreviousClusterId} no longer responds. A configured address leads to cluster {ClusterId}, which is now used.")]
     private static partial void LogClusterReplaced(ILogger logger, string? previousClusterId, string? clusterId);
-
-    [LoggerMessage(7, LogLevel.Warning,
-        "A value of type {Type} is declared as {DeclaredType}, so it is stored without members such as '{Member}'. "
-        + "Declare it with its own type, or add [JsonDerivedType] to its base.")]
-    private static partial void LogMembersHidden(ILogger logger, Type type, Type declaredType, string member);
-
-    [LoggerMessage(8, LogLevel.Warning,
-        "An update drops stored members that {Type} does not know, such as '{Member}'. "
-        + "If another version of the application needs them, add a [JsonExtensionData] property, or use a patch.")]
-    private static partial void LogMembersDropped(ILogger logger, Type type, string member);
 }

@@ -24,6 +24,9 @@ public class DaprDynamoException : Exception
     /// </summary>
     public string? ProblemType { get; init; }
 
+    /// <summary>Why a patch did not fit its value, one of <see cref="Contracts.PublicApi.PatchFailureReasons"/>; otherwise null.</summary>
+    public string? Reason { get; init; }
+
     /// <summary>The trace ID, which you can search for in the nodes' logs; null if the response had no trace ID.</summary>
     public string? TraceId
     {

@@ -63,6 +63,7 @@ internal static class ExceptionFactory
                 {
                     ProblemType = type,
                     TraceId = traceId,
+                    Reason = problem.Reason,
                     ReadablePrefix = problem.ReadablePrefix,
                 },
             _ => new DaprDynamoException(detail, status) { ProblemType = type, TraceId = traceId },

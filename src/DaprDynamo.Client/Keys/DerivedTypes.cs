@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -13,18 +14,6 @@ internal sealed class DerivedTypes(JsonSerializerOptions options)
 {
     // For each declared type, the polymorphic types among itself, its bases and its interfaces, nearest first.
     private readonly ConcurrentDictionary<Type, JsonTypeInfo[]> _polymorphicAncestors = [];
-
-    /// <summary>Returns the contract that the discriminator in a stored value selects, or the declared one.</summary>
-    internal static JsonTypeInfo ContractOf(JsonElement stored, JsonTypeInfo declared)
-    {
-        if (declared.PolymorphismOptions is not { } polymorphism || stored.ValueKind != JsonValueKind.Object
-            || !stored.TryGetProperty(polymorphism.TypeDiscriminatorPropertyName, out var discriminator))
-        {
-            return declared;
-        }
-
-        return FindDerivedType(polymorphism, discriminator) is { } derived ? declared.Options.GetTypeInfo(derived) : declared;
-    }
 
     /// <summary>Whether every value of the type is stored with a type discriminator.</summary>
     internal bool HasDiscriminator(JsonTypeInfo declared) =>
@@ -62,6 +51,8 @@ internal sealed class DerivedTypes(JsonSerializerOptions options)
 
         return declared;
     }
+
+    private static Type[] TypeAndBasesOf(Type? type) => type is null ? [] : [type, .. TypeAndBasesOf(type.BaseType)];
 
     /// <returns>Null if the base does not declare a type with this discriminator.</returns>
     private static Type? FindDerivedType(JsonPolymorphismOptions polymorphism, JsonElement discriminator)
@@ -121,18 +112,18 @@ internal sealed class DerivedTypes(JsonSerializerOptions options)
         ? _polymorphicAncestors.GetOrAdd(declared.Type, static (type, self) => self.FindPolymorphicAncestors(type), this)
         : [];
 
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An interface that was trimmed has no contract.")]
     private JsonTypeInfo[] FindPolymorphicAncestors(Type type) =>
-        [.. TypeMembers.AncestorsOf(type).Select(FindPolymorphicContract).OfType<JsonTypeInfo>()];
+        [.. TypeAndBasesOf(type).Concat(type.GetInterfaces()).Select(FindPolymorphicContract).OfType<JsonTypeInfo>()];
 
     private JsonTypeInfo? FindPolymorphicContract(Type ancestor)
     {
         try
         {
             var contract = options.TypeInfoResolver!.GetTypeInfo(ancestor, options);
-            var isUsable = contract?.PolymorphismOptions is not null && !EmptyContracts.OnlySerializes(contract.OriginatingResolver);
 
             // Return the options' contract instead of the resolver's, because only the options validate it and those of all derived types.
-            return isUsable ? options.GetTypeInfo(ancestor) : null;
+            return contract?.PolymorphismOptions is null ? null : options.GetTypeInfo(ancestor);
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException)
         {

@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using System.Text.Json;
 using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Client;
@@ -9,13 +8,10 @@ namespace DaprDynamo.Client;
 /// names, and the format of each value, from its serializer options. This also works with native AOT.
 /// </summary>
 /// <remarks>
-/// A path consists of properties, fields, casts, and the indexers of lists and dictionaries. The methods throw
-/// <see cref="ArgumentException"/> for any other expression. Sending the patch throws <see cref="NotSupportedException"/> if a path leads
-/// to an ignored member or into a value that has a converter, or if an operation sets a member that is not read back. It throws
-/// <see cref="ArgumentException"/> if a value or a source does not have its target's type, or if an integer is incremented by a fraction.
-/// An increment beyond an integer's range is rejected like one beyond a bound. A patch that may create its key throws
-/// <see cref="NotSupportedException"/> if <typeparamref name="T"/> is stored with a type discriminator, or has a required member that the
-/// patch does not set.
+/// A typed patch has the effect of reading the value, changing it in C# and writing it, or it is refused. A path consists of properties,
+/// fields, and the indexers of arrays and of the standard lists and dictionaries. The methods throw <see cref="ArgumentException"/> for any
+/// other expression, including a cast. Sending the patch throws <see cref="NotSupportedException"/> if the way in which a member is stored
+/// would give another effect, and <see cref="ArgumentException"/> if a value, a source or an amount does not fit its target's type.
 /// </remarks>
 /// <example>
 /// <code>
@@ -25,15 +21,11 @@ namespace DaprDynamo.Client;
 /// <typeparam name="T">The type of the key's value.</typeparam>
 public sealed class KeyPatch<T> : KeyPatch
 {
-    private readonly List<Func<JsonSerializerOptions, PatchTarget>> _targets = [];
+    private readonly List<Func<ValueJson, PatchTarget>> _targets = [];
 
     /// <inheritdoc cref="KeyPatch.Increment"/>
     public KeyPatch<T> Increment(Expression<Func<T, object?>> path, decimal amount = 1, decimal? min = null, decimal? max = null) =>
-        AddAt("increment", new MemberPath(path).Resolve, (writer, target, _) =>
-        {
-            var bounds = target.Limit(amount, min, max);
-            WriteIncrement(writer, target.Fit(amount), bounds.Min, bounds.Max);
-        });
+        AddAt(new MemberPath(path).Resolve, (target, values) => target.Increment(amount, min, max, values));
 
     /// <summary>Sets a member or a dictionary's entry, or inserts into a list.</summary>
     public KeyPatch<T> Add<TValue>(Expression<Func<T, TValue>> path, TValue value) =>
@@ -51,8 +43,9 @@ public sealed class KeyPatch<T> : KeyPatch
     public KeyPatch<T> Test<TValue>(Expression<Func<T, TValue>> path, TValue value) =>
         AddWithValue("test", new MemberPath(path).Resolve, value);
 
-    /// <inheritdoc cref="KeyPatch.Remove"/>
-    public KeyPatch<T> Remove(Expression<Func<T, object?>> path) => AddAt("remove", new MemberPath(path).Resolve, writeArguments: null);
+    /// <summary>Removes an element, an entry, or a member that is then read as null or 0. It must exist.</summary>
+    public KeyPatch<T> Remove(Expression<Func<T, object?>> path) =>
+        AddAt(new MemberPath(path).Resolve, static (target, _) => [new("remove", target.RemovablePointer)]);
 
     /// <inheritdoc cref="KeyPatch.Move"/>
     public KeyPatch<T> Move<TValue>(Expression<Func<T, TValue>> from, Expression<Func<T, TValue>> path) =>
@@ -62,10 +55,10 @@ public sealed class KeyPatch<T> : KeyPatch
     public KeyPatch<T> Copy<TValue>(Expression<Func<T, TValue>> from, Expression<Func<T, TValue>> path) =>
         AddWithSource("copy", new(from), new(path));
 
-    internal override void ThrowIfCannotCreate(ValueWriter values)
+    internal override void ThrowIfCannotCreate(ValueJson values)
     {
         // A patch cannot add the discriminator only to a new value, and would overwrite that of a further derived type.
-        var missing = ValueJson.HasDiscriminator(typeof(T), values.Json) ? "its type discriminator" : FindUnsetRequiredMember(values.Json);
+        var missing = values.HasDiscriminator(typeof(T)) ? "its type discriminator" : FindUnsetRequiredMember(values);
         if (missing is not null)
         {
             throw new NotSupportedException(
@@ -75,50 +68,37 @@ public sealed class KeyPatch<T> : KeyPatch
     }
 
     /// <returns>A description of the member; null if the patch sets all that are required.</returns>
-    private string? FindUnsetRequiredMember(JsonSerializerOptions json)
+    private string? FindUnsetRequiredMember(ValueJson values)
     {
         var root = new PatchTarget("", typeof(T));
-        return StoredObjects.ContractOf(typeof(T), ValueJson.AmendedOptionsOf(json)).Properties
+        return values.MembersOf(typeof(T)).Properties
             .Where(property => property.IsRequired && !IsTarget(root) && !IsTarget(root.Enter(property.Name, property.PropertyType)))
             .Select(static property => $"its required member '{property.Name}'")
             .FirstOrDefault();
 
-        bool IsTarget(PatchTarget position) => _targets.Exists(resolve => resolve(json).Pointer == position.Pointer);
+        bool IsTarget(PatchTarget position) => _targets.Exists(resolve => resolve(values).Pointer == position.Pointer);
     }
 
-    private KeyPatch<T> AddWithValue<TValue>(string name, Func<JsonSerializerOptions, PatchTarget> resolve, TValue value) =>
-        AddAt(name, resolve, (writer, target, values) => WriteValue(writer, target.Serialize(value, values)));
+    private KeyPatch<T> AddWithValue<TValue>(string name, Func<ValueJson, PatchTarget> resolve, TValue value) =>
+        AddAt(resolve, (target, values) => [new(name, target.Pointer) { Value = target.Serialize(value, values) }]);
 
-    private KeyPatch<T> AddWithSource(string name, MemberPath from, MemberPath path) =>
-        AddAt(name, path.Resolve, (writer, target, values) =>
-        {
-            // Compare the types here. The compiler infers the wider of the two, so it does not prove that the target can read the value.
-            var source = from.Resolve(values.Json);
-            if (source.Type != target.Type && source.Type != Nullable.GetUnderlyingType(target.Type))
-            {
-                throw new ArgumentException(
-                    $"'{source.Pointer}' is a {source.Type}, but '{target.Pointer}' is a {target.Type}.", nameof(from));
-            }
-
-            writer.WriteString("from", source.Pointer);
-        });
-
-    private KeyPatch<T> AddAt(
-        string name, Func<JsonSerializerOptions, PatchTarget> resolve, Action<Utf8JsonWriter, PatchTarget, ValueWriter>? writeArguments)
+    private KeyPatch<T> AddWithSource(string name, MemberPath from, MemberPath path) => AddAt(path.Resolve, (target, values) =>
     {
-        AddOperation(name, path: null, (writer, values) =>
+        // Compare the types here. The compiler infers the wider of the two, so it does not prove that the target can read the value.
+        var source = from.Resolve(values);
+        var hasSameType = source.Type == target.Type || source.Type == Nullable.GetUnderlyingType(target.Type);
+        if (!hasSameType || source.Converter?.GetType() != target.Converter?.GetType() || source.NumberHandling != target.NumberHandling)
         {
-            var target = resolve(values.Json);
-            if (target.IsIgnoredByReads && name is not ("test" or "remove"))
-            {
-                throw new NotSupportedException(
-                    $"'{target.Pointer}' cannot be set, because {typeof(T)} does not read it back. Patch what it is computed from, or "
-                    + "give the property a public setter, a constructor parameter or [JsonInclude] with a setter.");
-            }
+            throw new ArgumentException(
+                $"'{source.Pointer}' ({source.Type}) is not stored in the same way as '{target.Pointer}' ({target.Type}).", nameof(from));
+        }
 
-            writer.WriteString("path", target.Pointer);
-            writeArguments?.Invoke(writer, target, values);
-        });
+        return [new(name, target.Pointer) { From = name == "move" ? source.RemovablePointer : source.Pointer }];
+    });
+
+    private KeyPatch<T> AddAt(Func<ValueJson, PatchTarget> resolve, Func<PatchTarget, ValueJson, PatchStep[]> steps)
+    {
+        AddOperation(values => steps(resolve(values), values));
         _targets.Add(resolve);
         return this;
     }

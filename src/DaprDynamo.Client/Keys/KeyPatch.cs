@@ -27,7 +27,8 @@ public class KeyPatch
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private readonly List<Operation> _operations = [];
+    // The steps of each operation, which depend on the options of the client that sends them.
+    private readonly List<Func<ValueJson, PatchStep[]>> _operations = [];
 
     /// <summary>Whether this is a JSON Merge Patch, and not a JSON Patch.</summary>
     public bool IsMergePatch { get; private init; }
@@ -52,7 +53,7 @@ public class KeyPatch
     /// <param name="min">The lowest allowed result; null for no limit. A lower result rejects the patch.</param>
     /// <param name="max">The highest allowed result; null for no limit. A higher result rejects the patch.</param>
     public KeyPatch Increment(string path, decimal amount = 1, decimal? min = null, decimal? max = null) =>
-        AddAt("increment", path, (writer, _) => WriteIncrement(writer, amount, min, max));
+        AddAt(path, _ => new("increment", path) { Amount = amount, Min = min, Max = max });
 
     /// <summary>Sets an object's member, or inserts into an array. The index <c>-</c> appends to the array.</summary>
     public KeyPatch Add<T>(string path, T value) => AddWithValue("add", path, value);
@@ -64,7 +65,7 @@ public class KeyPatch
     public KeyPatch Test<T>(string path, T value) => AddWithValue("test", path, value);
 
     /// <summary>Removes a member or an element, which must exist.</summary>
-    public KeyPatch Remove(string path) => AddAt("remove", path, writeArguments: null);
+    public KeyPatch Remove(string path) => AddAt(path, _ => new("remove", path));
 
     /// <summary>Removes the value at <paramref name="from"/>, and adds it at <paramref name="path"/>.</summary>
     public KeyPatch Move(string from, string path) => AddWithSource("move", from, path);
@@ -75,14 +76,14 @@ public class KeyPatch
     /// <summary>Returns the JSON text that the client sends, so that a test can inspect it.</summary>
     /// <param name="json">The serializer options for values; null for the client's defaults.</param>
     /// <exception cref="NotSupportedException">The options cannot serialize a value.</exception>
-    public string ToJson(JsonSerializerOptions? json = null) => Serialize(new(json ?? ApiJson.Options, Log: null)).ToString();
+    public string ToJson(JsonSerializerOptions? json = null) => Serialize(ValueJson.For(json ?? ApiJson.Options)).ToString();
 
     /// <exception cref="NotSupportedException">A value that the patch has created could not be read.</exception>
-    internal virtual void ThrowIfCannotCreate(ValueWriter values)
+    internal virtual void ThrowIfCannotCreate(ValueJson values)
     {
     }
 
-    internal RawJson Serialize(ValueWriter values)
+    internal RawJson Serialize(ValueJson values)
     {
         if (Text is { } text)
         {
@@ -92,17 +93,9 @@ public class KeyPatch
         var buffer = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(buffer, new() { Encoder = ApiJson.Encoder });
         writer.WriteStartArray();
-        foreach (var operation in _operations)
+        foreach (var step in _operations.SelectMany(stepsOf => stepsOf(values)))
         {
-            writer.WriteStartObject();
-            writer.WriteString("op", operation.Name);
-            if (operation.Path is not null)
-            {
-                writer.WriteString("path", operation.Path);
-            }
-
-            operation.WriteArguments?.Invoke(writer, values);
-            writer.WriteEndObject();
+            step.WriteTo(writer);
         }
 
         writer.WriteEndArray();
@@ -110,37 +103,47 @@ public class KeyPatch
         return new(buffer.WrittenMemory);
     }
 
-    private protected static void WriteIncrement(Utf8JsonWriter writer, decimal amount, decimal? min, decimal? max)
+    /// <summary>Returns the result if the patch was applied, or was rejected by a condition that the caller has stated.</summary>
+    /// <exception cref="DaprDynamoException">The patch failed for another reason.</exception>
+    internal PatchResult ToResult(KeyResponse response, PatchOptions? options, JsonSerializerOptions json)
     {
-        writer.WriteNumber("value", amount);
-        if (min is not null)
+        var result = response.ToPatchResult(json);
+        if (result.Applied || options is { ReturnsEveryRejection: true })
         {
-            writer.WriteNumber("min", min.Value);
+            return result;
         }
 
-        if (max is not null)
+        var (operation, step) = FindStep(result.PatchOperation, ValueJson.For(json));
+        var isStated = result.Reason switch
         {
-            writer.WriteNumber("max", max.Value);
+            PatchResult.ConditionFailedReason or PatchFailureReasons.TestFailed => true,
+            PatchResult.NotFoundReason => options is { CreateIfMissing: false } or { ETag: not null },
+            PatchFailureReasons.BelowMin or PatchFailureReasons.AboveMax => result.Reason != step?.ImpliedLimit,
+            PatchFailureReasons.MissingPath or PatchFailureReasons.WrongType => step?.Name == "test",
+            _ => false,
+        };
+        if (isStated)
+        {
+            return result with { PatchOperation = operation };
         }
+
+        var failure = response.ToException();
+        if (step is { Name: "move" } && step.From == step.Path)
+        {
+            failure.SetMessage($"'{step.Path}' is not stored yet, and may not start at 0. Set it first, or use UpdateAsync.");
+        }
+
+        throw failure;
     }
 
-    private protected static void WriteValue(Utf8JsonWriter writer, RawJson value)
-    {
-        writer.WritePropertyName("value");
-        writer.WriteRawValue(value.Utf8.Span, skipInputValidation: true);
-    }
-
-    /// <param name="name">The name of the operation.</param>
-    /// <param name="path">The path; null if it depends on the options, so that <paramref name="writeArguments"/> writes it.</param>
-    /// <param name="writeArguments">Writes the operation's other members; null if it has none.</param>
-    private protected void AddOperation(string name, string? path, Action<Utf8JsonWriter, ValueWriter>? writeArguments)
+    private protected void AddOperation(Func<ValueJson, PatchStep[]> steps)
     {
         if (Text is not null)
         {
             throw new InvalidOperationException("Operations cannot be added to a patch that was created from JSON text.");
         }
 
-        _operations.Add(new(name, path, writeArguments));
+        _operations.Add(steps);
     }
 
     // Require exactly one JSON value. A batch embeds the text unchanged, so anything else could add operations on other keys.
@@ -160,22 +163,37 @@ public class KeyPatch
         }
     }
 
+    /// <summary>Finds a step by its position in the request, and the position of its operation in this patch.</summary>
+    private (int? Operation, PatchStep? Step) FindStep(int? position, ValueJson values)
+    {
+        if (position is not { } index)
+        {
+            return default;
+        }
+
+        if (Text is { } text)
+        {
+            using var operations = JsonDocument.Parse(text.Utf8, new() { MaxDepth = MaxJsonPatchDepth });
+            return (index, IsMergePatch ? null : new(operations.RootElement[index].GetProperty("op").GetString()!, Path: ""));
+        }
+
+        return _operations.SelectMany((stepsOf, operation) => stepsOf(values).Select(step => (operation, step))).ElementAt(index);
+    }
+
     // Only the whole value gets its base's discriminator, because a member that is declared as the derived type may reject it.
     private KeyPatch AddWithValue<T>(string name, string path, T value) =>
-        AddAt(name, path, (writer, values) => WriteValue(writer, new PatchTarget(path, typeof(T)).Serialize(value, values)));
+        AddAt(path, values => new(name, path) { Value = new PatchTarget(path, typeof(T)).Serialize(value, values) });
 
     private KeyPatch AddWithSource(string name, string from, string path)
     {
         ThrowIfInvalidPath(from);
-        return AddAt(name, path, (writer, _) => writer.WriteString("from", from));
+        return AddAt(path, _ => new(name, path) { From = from });
     }
 
-    private KeyPatch AddAt(string name, string path, Action<Utf8JsonWriter, ValueWriter>? writeArguments)
+    private KeyPatch AddAt(string path, Func<ValueJson, PatchStep> step)
     {
         ThrowIfInvalidPath(path);
-        AddOperation(name, path, writeArguments);
+        AddOperation(values => [step(values)]);
         return this;
     }
-
-    private sealed record Operation(string Name, string? Path, Action<Utf8JsonWriter, ValueWriter>? WriteArguments);
 }

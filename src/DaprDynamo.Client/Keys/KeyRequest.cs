@@ -151,30 +151,30 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         _ => throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency level must be Eventual or Strong."),
     };
 
-    /// <exception cref="ArgumentException"><paramref name="expiry"/> is <see cref="ValueExpiry.Keep"/>.</exception>
-    internal static KeyRequest Create(string key, RawJson value, int? quorum, ValueExpiry expiry) => expiry == ValueExpiry.Keep
-        ? throw new ArgumentException("A new key has no expiry to keep.", nameof(expiry))
-        : new(HttpMethod.Post, key, quorum) { Value = value, TimeToLive = expiry.TtlParameter };
+    /// <exception cref="ArgumentException"><paramref name="ttl"/> is <see cref="ValueExpiry.Keep"/>.</exception>
+    internal static KeyRequest Create(string key, RawJson value, int? quorum, ValueExpiry? ttl) => ttl == ValueExpiry.Keep
+        ? throw new ArgumentException("A new key has no expiry to keep.", nameof(ttl))
+        : new(HttpMethod.Post, key, quorum) { Value = value, TimeToLive = ttl?.TtlParameter };
 
-    internal static KeyRequest Put(string key, RawJson value, string? clock, int? quorum, ValueExpiry expiry) =>
-        new(HttpMethod.Put, key, quorum) { Value = value, Clock = clock, TimeToLive = expiry.TtlParameter };
+    internal static KeyRequest Put(string key, RawJson value, string? clock, int? quorum, ValueExpiry? ttl) =>
+        new(HttpMethod.Put, key, quorum) { Value = value, Clock = clock, TimeToLive = (ttl ?? ValueExpiry.Keep).TtlParameter };
 
     internal static KeyRequest Delete(string key, string? clock, int? quorum) => new(HttpMethod.Delete, key, quorum) { Clock = clock };
 
-    internal static KeyRequest CreateIfAbsent(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
-        Create(key, value, quorum, expiry) with { IfNoneMatch = EntityTagHeaderValue.Any };
+    internal static KeyRequest CreateIfAbsent(string key, RawJson value, int? quorum, ValueExpiry? ttl) =>
+        Create(key, value, quorum, ttl) with { IfNoneMatch = EntityTagHeaderValue.Any };
 
-    internal static KeyRequest ReplaceIfMatch(string key, RawJson value, EntityTagHeaderValue tag, int? quorum, ValueExpiry expiry) =>
-        new(HttpMethod.Put, key, quorum) { Value = value, IfMatch = tag, TimeToLive = expiry.TtlParameter };
+    internal static KeyRequest ReplaceIfMatch(string key, RawJson value, EntityTagHeaderValue tag, int? quorum, ValueExpiry? ttl) =>
+        new(HttpMethod.Put, key, quorum) { Value = value, IfMatch = tag, TimeToLive = (ttl ?? ValueExpiry.Keep).TtlParameter };
 
     internal static KeyRequest DeleteIfMatch(string key, EntityTagHeaderValue tag, int? quorum) =>
         new(HttpMethod.Delete, key, quorum) { IfMatch = tag };
 
-    internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
-        new(HttpMethod.Put, key, quorum) { Value = value, IsOverwrite = true, TimeToLive = expiry.TtlParameter };
+    internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, ValueExpiry? ttl) =>
+        new(HttpMethod.Put, key, quorum) { Value = value, IsOverwrite = true, TimeToLive = ttl?.TtlParameter };
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    internal static KeyRequest Patch(string key, KeyPatch patch, PatchOptions? options, ValueWriter values)
+    internal static KeyRequest Patch(string key, KeyPatch patch, PatchOptions? options, ValueJson values)
     {
         if (options is { InitialTtl: not null, CreateIfMissing: not true })
         {

@@ -162,7 +162,7 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
             ? ToVersioned<T>([.. siblings.Select(static sibling => sibling.Value)], State, Tag?.ToString())
             : throw ToException();
 
-    /// <summary>Returns the result of a patch that was applied or rejected.</summary>
+    /// <summary>Returns the result of a patch that was applied, or rejected for any reason.</summary>
     /// <exception cref="DaprDynamoException">The request failed.</exception>
     internal PatchResult ToPatchResult(JsonSerializerOptions json) => error?.Problem switch
     {
@@ -234,8 +234,8 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     private static IReadOnlyList<T> Deserialize<T>(string key, IReadOnlyList<RawJson> values, JsonSerializerOptions json) =>
         values is [var only]
-            ? [ValueJson.Deserialize<T>(key, only, json)]
-            : [.. values.Select(value => ValueJson.Deserialize<T>(key, value, json))];
+            ? [ValueJson.For(json).Deserialize<T>(key, only)]
+            : [.. values.Select(value => ValueJson.For(json).Deserialize<T>(key, value))];
 
     private PatchResult ToAppliedPatchResult(JsonSerializerOptions json)
     {

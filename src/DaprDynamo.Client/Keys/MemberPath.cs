@@ -1,9 +1,13 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Globalization;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace DaprDynamo.Client.Keys;
@@ -14,6 +18,26 @@ namespace DaprDynamo.Client.Keys;
 /// </summary>
 internal sealed class MemberPath
 {
+    // Only in these is an index the stored position, and a key the stored name. A keyed collection, for example, looks its index up.
+    private static readonly Type[] Lists =
+    [
+        typeof(List<>), typeof(IList<>), typeof(IReadOnlyList<>), typeof(Collection<>), typeof(ObservableCollection<>),
+        typeof(ImmutableArray<>), typeof(ImmutableList<>), typeof(IImmutableList<>),
+    ];
+
+    private static readonly Type[] Dictionaries =
+    [
+        typeof(Dictionary<,>), typeof(IDictionary<,>), typeof(IReadOnlyDictionary<,>), typeof(SortedDictionary<,>),
+        typeof(ConcurrentDictionary<,>), typeof(ImmutableDictionary<,>), typeof(IImmutableDictionary<,>),
+    ];
+
+    // These read an appended element as if it had been added. A stack, for example, does not.
+    private static readonly Type[] Appendable =
+    [
+        .. Lists, typeof(IEnumerable<>), typeof(ICollection<>), typeof(IReadOnlyCollection<>), typeof(HashSet<>), typeof(ISet<>),
+        typeof(SortedSet<>), typeof(ImmutableHashSet<>),
+    ];
+
     private readonly LambdaExpression _source;
     private readonly string? _parameterName;
     private readonly List<Step> _steps = [];
@@ -25,23 +49,31 @@ internal sealed class MemberPath
         ArgumentNullException.ThrowIfNull(path, parameterName);
         _source = path;
         _parameterName = parameterName;
-        AddSteps(path.Body);
+
+        // The compiler boxes the selected value, or widens it to the parameter's type. Any other cast could fail in C#.
+        AddSteps(path.Body is UnaryExpression { NodeType: ExpressionType.Convert, Method: null, Operand: var selected }
+            && path.Body.Type.IsAssignableFrom(selected.Type) ? selected : path.Body);
     }
 
     /// <exception cref="NotSupportedException">The options do not store a step as a member, an element or an entry.</exception>
-    internal PatchTarget Resolve(JsonSerializerOptions json)
+    internal PatchTarget Resolve(ValueJson values)
     {
-        var options = ValueJson.AmendedOptionsOf(json);
+        if (values.Options.ReferenceHandler is { } handler && handler != ReferenceHandler.IgnoreCycles)
+        {
+            throw CreateNotStoredException("the options preserve references");
+        }
+
         var target = new PatchTarget("", _source.Parameters[0].Type);
         foreach (var step in _steps)
         {
-            var owner = GetOwnerContract(target, step.Owner, options);
+            var owner = GetOwnerContract(target, values);
             target = (owner.Kind, step) switch
             {
                 (JsonTypeInfoKind.Object, { Member: { } member }) => EnterMember(target, owner, member),
-                (JsonTypeInfoKind.Enumerable, { Index: int index and >= 0 }) =>
+                (JsonTypeInfoKind.Enumerable, { Index: int index and >= 0 }) when IsAnyOf(Lists, owner.Type) =>
                     target.Enter(index.ToString(CultureInfo.InvariantCulture), owner.ElementType!),
-                (JsonTypeInfoKind.Dictionary, { Index: { } key }) => target.Enter(NameOf(key, options), owner.ElementType!),
+                (JsonTypeInfoKind.Dictionary, { Index: { } key }) when IsAnyOf(Dictionaries, owner.Type) =>
+                    target.Enter(NameOf(key, values.Options), owner.ElementType!),
                 _ => throw CreateNotStoredException($"{owner.Type} is not stored with '{step.Member?.Name ?? step.Index}'"),
             };
         }
@@ -51,18 +83,17 @@ internal sealed class MemberPath
 
     /// <summary>Returns the position after the last element of the collection at this path.</summary>
     /// <inheritdoc cref="Resolve" path="/exception"/>
-    internal PatchTarget ResolveEnd(JsonSerializerOptions json)
+    internal PatchTarget ResolveEnd(ValueJson values)
     {
-        var target = Resolve(json);
-        var list = GetOwnerContract(target, target.Type, ValueJson.AmendedOptionsOf(json));
-        return list.Kind == JsonTypeInfoKind.Enumerable
+        var target = Resolve(values);
+        var list = GetOwnerContract(target, values);
+        return list.Kind == JsonTypeInfoKind.Enumerable && IsAnyOf(Appendable, list.Type)
             ? target.Enter("-", list.ElementType!)
-            : throw CreateNotStoredException($"{list.Type} is not stored as an array");
+            : throw CreateNotStoredException($"{list.Type} is not a standard list or set");
     }
 
-    /// <summary>A cast to a derived type adds members. A cast to a base or an interface must not hide the stored type's names.</summary>
-    private static Type TypeOf(Expression owner) =>
-        owner is UnaryExpression { Operand: var operand } && owner.Type.IsAssignableFrom(operand.Type) ? TypeOf(operand) : owner.Type;
+    private static bool IsAnyOf(Type[] definitions, Type type) =>
+        type.IsArray || (type.IsGenericType && definitions.Contains(type.GetGenericTypeDefinition()));
 
     /// <summary>Lets the serializer write a dictionary's key, so that the key policy and the key's converter apply.</summary>
     private static string NameOf(object key, JsonSerializerOptions options)
@@ -78,20 +109,11 @@ internal sealed class MemberPath
         return document.RootElement.EnumerateObject().Single().Name;
     }
 
-    /// <summary>A derived type may have the setter or the constructor parameter that its base lacks.</summary>
-    private static bool MayBeRead(JsonPropertyInfo property, JsonTypeInfo owner) =>
-        property is { Set: not null } or { AssociatedParameter: not null }
-        || owner is { PolymorphismOptions: not null } or { Type.IsAbstract: true }
-        || StoredObjects.IsPopulated(property, owner);
-
     private void AddSteps(Expression? node)
     {
         switch (node)
         {
             case ParameterExpression:
-                break;
-            case UnaryExpression { NodeType: ExpressionType.Convert or ExpressionType.TypeAs, Method: null } cast:
-                AddSteps(cast.Operand);
                 break;
             case MemberExpression { Member.Name: nameof(Nullable<>.Value), Expression: { } inner }
                 when Nullable.GetUnderlyingType(inner.Type) is not null:
@@ -114,7 +136,7 @@ internal sealed class MemberPath
     private void AddStep(Expression owner, MemberInfo? member, object? index)
     {
         AddSteps(owner);
-        _steps.Add(new(TypeOf(owner), member, index));
+        _steps.Add(new(member, index));
     }
 
     private object? Evaluate(Expression index)
@@ -132,32 +154,32 @@ internal sealed class MemberPath
         return getValue();
     }
 
-    private JsonTypeInfo GetOwnerContract(PatchTarget owner, Type type, JsonSerializerOptions options) => owner.Converter is null
-        ? StoredObjects.ContractOf(type, options)
+    private JsonTypeInfo GetOwnerContract(PatchTarget owner, ValueJson values) => owner.Converter is null
+        ? values.MembersOf(owner.Type)
         : throw CreateNotStoredException($"a converter writes '{owner.Pointer}'");
 
     private PatchTarget EnterMember(PatchTarget target, JsonTypeInfo owner, MemberInfo member)
     {
         var property = owner.Properties.FirstOrDefault(property => property is { Get: not null, IsExtensionData: false }
             && (property.AttributeProvider as MemberInfo)?.Name == member.Name);
-        return property is null
-            ? throw CreateNotStoredException($"{owner.Type} is not stored with '{member.Name}'")
+        return property is null || ValueContracts.IsOnlyStored(property, owner)
+            ? throw CreateNotStoredException($"{owner.Type} does not store '{member.Name}' and read it back")
             : target.Enter(property.Name, property.PropertyType) with
             {
                 Converter = property.CustomConverter,
                 NumberHandling = property.NumberHandling ?? owner.NumberHandling,
-                IsIgnoredByReads = target.IsIgnoredByReads || !MayBeRead(property, owner),
+                Member = (property, owner),
             };
     }
 
     private ArgumentException CreateInvalidPathException(Exception? cause) => new(
-        $"'{_source}' is not a path. Use only properties, fields, and indexers whose argument does not depend on the value.",
+        $"'{_source}' is not a path. Use only properties, fields, and indexers whose argument does not depend on the value, and no cast.",
         _parameterName,
         cause);
 
     private NotSupportedException CreateNotStoredException(string reason) =>
-        new($"The path '{_source}' cannot be patched, because {reason}. Pass a JSON Pointer as a string instead.");
+        new($"The path '{_source}' cannot be patched, because {reason}. Use UpdateAsync, or pass a JSON Pointer as a string.");
 
-    /// <summary>Selects either a member or an index (or key) of a value of the type <paramref name="Owner"/>.</summary>
-    private readonly record struct Step(Type Owner, MemberInfo? Member, object? Index);
+    /// <summary>Selects either a member or an index (or key).</summary>
+    private readonly record struct Step(MemberInfo? Member, object? Index);
 }

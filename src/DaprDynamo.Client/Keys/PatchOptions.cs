@@ -6,7 +6,8 @@ namespace DaprDynamo.Client;
 public sealed record PatchOptions
 {
     /// <summary>
-    /// Whether a missing key is created, starting from 0 or an empty object. Null means true for an increment, and false for a patch.
+    /// Whether a missing key is created, starting from 0 or an empty object. With false, a missing key is a rejection. With null, an
+    /// increment creates it, and a patch throws.
     /// </summary>
     public bool? CreateIfMissing { get; init; }
 
@@ -41,6 +42,9 @@ public sealed record PatchOptions
     /// null in a transaction, which has <see cref="KeyTransaction.Quorum"/>.
     /// </summary>
     public int? Quorum { get; init; }
+
+    /// <summary>Whether every rejection is a result, for the tool, which prints it and sets its exit code.</summary>
+    internal bool ReturnsEveryRejection { get; init; }
 
     internal static PatchOptions ForIncrement(PatchOptions? options) =>
         (options ?? new()) with { CreateIfMissing = options?.CreateIfMissing ?? true };

@@ -9,10 +9,10 @@ namespace DaprDynamo.Client;
 /// <summary>The result of a patch or an increment. A new instance without properties means that it was applied.</summary>
 public sealed record PatchResult
 {
-    /// <summary>The <see cref="Reason"/> if the key has no value, and the patch may not create it.</summary>
+    /// <summary>The <see cref="Reason"/> if the key has no value, and <see cref="PatchOptions.CreateIfMissing"/> is false.</summary>
     public const string NotFoundReason = "not-found";
 
-    /// <summary>The <see cref="Reason"/> if the key does not have the <see cref="PatchOptions.ETag"/>.</summary>
+    /// <summary>The <see cref="Reason"/> if the key does not have the required ETag.</summary>
     public const string ConditionFailedReason = "condition-failed";
 
     /// <summary>True if the whole patch took effect; false if it was rejected, and changed nothing.</summary>
@@ -20,8 +20,8 @@ public sealed record PatchResult
     public bool Applied => Reason is null;
 
     /// <summary>
-    /// Why the patch was rejected: one of <see cref="PatchFailureReasons"/>, <see cref="NotFoundReason"/> or
-    /// <see cref="ConditionFailedReason"/>. Null if it was applied.
+    /// Which of the caller's conditions was not met: a test or a limit (see <see cref="PatchFailureReasons"/>),
+    /// <see cref="NotFoundReason"/> or <see cref="ConditionFailedReason"/>. Null if the patch was applied. Any other failure throws.
     /// </summary>
     public string? Reason { get; init; }
 
@@ -84,7 +84,7 @@ public sealed record PatchResult
     /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>.</exception>
     public bool TryGetValue<T>([MaybeNullWhen(false)] out T value)
     {
-        value = Value is { } element ? ValueJson.Deserialize<T>(Key, new(CompactJson.Of(element)), Json) : default;
+        value = Value is { } element ? ValueJson.For(Json).Deserialize<T>(Key, new(CompactJson.Of(element))) : default;
         return Value is not null;
     }
 

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -16,14 +18,17 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
     /// <summary>The member's own number handling, which also applies to its elements; null if it has none.</summary>
     internal JsonNumberHandling? NumberHandling { get; init; }
 
-    /// <summary>Whether the position is, or is inside, a member that is stored but not read back.</summary>
-    internal bool IsIgnoredByReads { get; init; }
+    /// <summary>The member, and the contract of the object that has it; null for an element, an entry or the whole value.</summary>
+    internal (JsonPropertyInfo Property, JsonTypeInfo Owner)? Member { get; init; }
 
-    // A member with a converter does not count as an integer, because the converter may store another unit, such as dollars for cents.
-    private bool IsInteger => Converter is null && (Nullable.GetUnderlyingType(Type) ?? Type) is var type
-        && (Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64 || type == typeof(Int128) || type == typeof(UInt128));
+    /// <exception cref="NotSupportedException">Without the member, the value would be unreadable, or have its initial value.</exception>
+    internal string RemovablePointer => Member is not { Property.IsRequired: true } && IsEmptyIfMissing()
+        ? Pointer
+        : throw new NotSupportedException($"'{Pointer}' cannot be removed, because it is required or has an initial value. Replace it.");
 
-    private (decimal Min, decimal Max)? Range => !IsInteger ? null : Type.GetTypeCode(Nullable.GetUnderlyingType(Type) ?? Type) switch
+    private Type NumberType => Nullable.GetUnderlyingType(Type) ?? Type;
+
+    private (decimal Min, decimal Max)? IntegerRange => Type.GetTypeCode(NumberType) switch
     {
         TypeCode.SByte => (sbyte.MinValue, sbyte.MaxValue),
         TypeCode.Byte => (byte.MinValue, byte.MaxValue),
@@ -36,45 +41,84 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         _ => null,
     };
 
-    /// <summary>Narrows an increment's bound to the range of an integer, because a result outside it could not be read.</summary>
-    internal (decimal? Min, decimal? Max) Limit(decimal amount, decimal? min, decimal? max) => (Range, amount) switch
-    {
-        ({ } range, < 0) => (Math.Max(min ?? range.Min, range.Min), max),
-        ({ } range, > 0) => (min, Math.Min(max ?? range.Max, range.Max)),
-        _ => (min, max),
-    };
-
     internal PatchTarget Enter(string name, Type type)
     {
         var escaped = name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal);
-        return this with { Pointer = $"{Pointer}/{escaped}", Type = type };
+        return this with { Pointer = $"{Pointer}/{escaped}", Type = type, Member = null };
     }
 
-    /// <summary>Returns an increment's amount, without decimal places for an integer, which could not be read with them.</summary>
+    /// <summary>Returns the steps of an increment whose result the member can read.</summary>
+    /// <exception cref="NotSupportedException">The member is not stored as a plain number.</exception>
     /// <exception cref="ArgumentException">The amount is fractional, and the member is an integer.</exception>
-    internal decimal Fit(decimal amount) => (IsInteger, decimal.IsInteger(amount)) switch
+    internal PatchStep[] Increment(decimal amount, decimal? min, decimal? max, ValueJson values)
     {
-        (false, _) => amount,
-        (true, true) => decimal.Truncate(amount),
-        _ => throw new ArgumentException($"The amount for '{Pointer}' must be a whole number, because it is a {Type}.", nameof(amount)),
-    };
+        // A converter may store another unit, such as dollars for cents.
+        var type = NumberType;
+        var hasConverter = Converter is not null || values.Options.Converters.Any(converter => converter.CanConvert(type));
+        var isNumber = !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
+        if (!isNumber || hasConverter || (NumberHandling ?? values.Options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString))
+        {
+            throw new NotSupportedException($"'{Pointer}' cannot be incremented, because it is not stored as a plain number.");
+        }
+
+        if (IntegerRange is not null && !decimal.IsInteger(amount))
+        {
+            throw new ArgumentException($"The amount for '{Pointer}' must be a whole number, because it is a {Type}.", nameof(amount));
+        }
+
+        // An integer cannot be read with decimal places, or outside its range.
+        var fitted = IntegerRange is null ? amount : decimal.Truncate(amount);
+        var step = new PatchStep("increment", Pointer) { Amount = fitted, Min = min, Max = max };
+        var limited = (IntegerRange, amount) switch
+        {
+            ({ } range, < 0) when !(min >= range.Min) => step with { Min = range.Min, ImpliedLimit = PatchFailureReasons.BelowMin },
+            ({ } range, > 0) when !(max <= range.Max) => step with { Max = range.Max, ImpliedLimit = PatchFailureReasons.AboveMax },
+            _ => step,
+        };
+
+        // The node counts a missing member as 0. Where the type does not, moving the member onto itself requires that it exists.
+        return IsEmptyIfMissing() ? [limited] : [new("move", Pointer) { From = Pointer }, limited];
+    }
 
     /// <summary>Serializes a value exactly as a write of the whole object would.</summary>
     /// <exception cref="ArgumentException">The compiler has inferred a wider type, which the member may be unable to read.</exception>
-    internal RawJson Serialize<TValue>(TValue value, ValueWriter values)
+    internal RawJson Serialize<TValue>(TValue value, ValueJson values)
     {
         if (typeof(TValue) != Type)
         {
             throw new ArgumentException($"The value for '{Pointer}' is declared as {typeof(TValue)}. Cast it to {Type}.", nameof(value));
         }
 
-        return Pointer.Length == 0
-            ? values.Serialize(value)
-            : new(HiddenMembers.Serialize(value, ContractOf<TValue>(ValueJson.AmendedOptionsOf(values.Json)), values.Log));
+        return Pointer.Length == 0 ? values.Serialize(value) : ValueJson.Serialize(value, ContractOf<TValue>(values));
     }
 
-    private JsonTypeInfo ContractOf<TValue>(JsonSerializerOptions options)
+    // A member's number handling does not reach into nested objects.
+    private static bool IsScalarOrListOfScalars(JsonTypeInfo contract, ValueJson values) => contract.Kind == JsonTypeInfoKind.None
+        || (contract.Kind != JsonTypeInfoKind.Object && values.MembersOf(contract.ElementType!).Kind == JsonTypeInfoKind.None);
+
+    /// <summary>Whether a value that lacks this position is read with null, 0 or false there. It is false if that is unknown.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The application's constructor may refuse its default arguments in any way.")]
+    private bool IsEmptyIfMissing()
     {
+        if (Member is not var (property, owner))
+        {
+            return true;
+        }
+
+        try
+        {
+            var initial = property.Get!(owner.CreateObject?.Invoke() ?? JsonSerializer.Deserialize("{}"u8, owner)!);
+            return initial is null || (initial is ValueType and IConvertible number && number.ToDouble(CultureInfo.InvariantCulture) == 0);
+        }
+        catch (Exception)
+        {
+            return false;
+        }
+    }
+
+    private JsonTypeInfo ContractOf<TValue>(ValueJson values)
+    {
+        var options = values.Options;
         if (Converter is not null)
         {
             var converter = Converter is JsonConverterFactory factory ? factory.CreateConverter(Type, options)! : Converter;
@@ -82,7 +126,7 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         }
 
         var shared = options.GetTypeInfo(Type);
-        if (NumberHandling is null || !IsScalarOrListOfScalars(shared))
+        if (NumberHandling is null || !IsScalarOrListOfScalars(shared, values))
         {
             return shared;
         }
@@ -92,8 +136,4 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         own.NumberHandling = NumberHandling;
         return own;
     }
-
-    // A member's number handling does not reach into nested objects.
-    private static bool IsScalarOrListOfScalars(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
-        || (contract.Kind != JsonTypeInfoKind.Object && StoredObjects.ElementContractOf(contract).Kind == JsonTypeInfoKind.None);
 }

@@ -1,10 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
-/// <summary>Specifies when a written value expires. The default is <see cref="Never"/>.</summary>
+/// <summary>When a written value expires. A <see cref="TimeSpan"/> converts to it. The default is <see cref="Never"/>.</summary>
 public readonly record struct ValueExpiry
 {
     private ValueExpiry(string? ttlParameter) => TtlParameter = ttlParameter;
@@ -22,6 +23,10 @@ public readonly record struct ValueExpiry
     /// <summary>The value of the <c>ttl</c> parameter; null to omit it.</summary>
     internal string? TtlParameter { get; }
 
+    /// <inheritdoc cref="After"/>
+    [SuppressMessage("Usage", "CA2225", Justification = "After is the named alternative.")]
+    public static implicit operator ValueExpiry(TimeSpan ttl) => After(ttl);
+
     /// <summary>The value expires when its time to live has passed.</summary>
     /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
@@ -38,10 +43,4 @@ public readonly record struct ValueExpiry
 
     /// <summary>Returns <c>never</c>, <c>keep</c>, the time to live in seconds, or the time in UTC.</summary>
     public override string ToString() => TtlParameter ?? "never";
-
-    /// <summary>Converts an optional time to live, whose absence means that the value never expires.</summary>
-    internal static ValueExpiry AfterOrNever(TimeSpan? ttl) => new(TimeToLive.Of(ttl));
-
-    /// <summary>Converts an optional time to live, whose absence means that the key keeps its expiry.</summary>
-    internal static ValueExpiry AfterOrKeep(TimeSpan? ttl) => ttl is { } time ? After(time) : Keep;
 }

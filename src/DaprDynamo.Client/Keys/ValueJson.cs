@@ -1,26 +1,20 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
 
 /// <summary>
-/// Serializes and deserializes stored values with the application's serializer options, amended so that no value is lost silently. The
-/// options apply only to the value, never to the request that contains it. Works in trimmed and native AOT applications.
+/// Serializes and deserializes stored values with the application's serializer options, amended so that a value is read back as it was
+/// stored. The options apply only to the value, never to the request that contains it. Works in trimmed and native AOT applications.
 /// </summary>
 internal sealed class ValueJson
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueJson> ByApplicationOptions = [];
 
-    private readonly JsonSerializerOptions _options;
     private readonly DerivedTypes _derivedTypes;
-    private readonly UnreadMembers _unreadMembers;
-    private readonly ConcurrentDictionary<Type, CaseInsensitiveContract> _caseInsensitiveContracts = [];
 
     private ValueJson(JsonSerializerOptions json)
     {
@@ -32,98 +26,74 @@ internal sealed class ValueJson
         // Freeze the application's options, as the serializer does, because the copy would silently miss a later change.
         json.TypeInfoResolver ??= JsonTypeInfoResolver.Combine();
         json.MakeReadOnly();
-        var resolver = json.TypeInfoResolver.WithAddedModifier(EmptyContracts.Amend).WithAddedModifier(HiddenMembers.Amend);
-        _options = new(json) { TypeInfoResolver = resolver };
-        _options.MakeReadOnly();
-        _derivedTypes = new(_options);
-        _unreadMembers = new(RewritePart);
+        Options = new(json) { IncludeFields = true, TypeInfoResolver = json.TypeInfoResolver.WithAddedModifier(ValueContracts.Amend) };
+        Options.MakeReadOnly();
+        _derivedTypes = new(Options);
+        Json = json;
     }
 
-    /// <summary>Returns the options whose contracts store the application's values.</summary>
-    internal static JsonSerializerOptions AmendedOptionsOf(JsonSerializerOptions json) => For(json)._options;
+    /// <summary>The application's own options.</summary>
+    internal JsonSerializerOptions Json { get; }
 
-    /// <exception cref="NotSupportedException">The options have no metadata for the type, or the value would lose its data.</exception>
-    internal static RawJson Serialize<T>(T value, JsonSerializerOptions json, ClientLog? log = null) =>
-        For(json).Write(value, typeof(T), log);
+    /// <summary>The options whose contracts store the application's values.</summary>
+    internal JsonSerializerOptions Options { get; }
 
-    /// <summary>Serializes a value as if it were declared with the given type.</summary>
-    internal static RawJson SerializeAs(object? value, Type type, JsonSerializerOptions json) => For(json).Write(value, type, log: null);
+    internal static ValueJson For(JsonSerializerOptions json) => ByApplicationOptions.GetValue(json, static options => new(options));
 
-    /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>, or has a property in two spellings.</exception>
+    /// <summary>Serializes with the contract of <typeparamref name="T"/>, which needs no boxing, or of a related type.</summary>
+    internal static RawJson Serialize<T>(T value, JsonTypeInfo contract) => new(contract is JsonTypeInfo<T> typed
+        ? JsonSerializer.SerializeToUtf8Bytes(value, typed)
+        : JsonSerializer.SerializeToUtf8Bytes(value, contract));
+
+    /// <exception cref="NotSupportedException">The options have no metadata for the type, or the value would lose data.</exception>
+    internal RawJson Serialize<T>(T value) => SerializeAs(value, typeof(T));
+
+    /// <inheritdoc cref="Serialize{T}(T)"/>
+    internal RawJson SerializeAs<T>(T value, Type declared) =>
+        Serialize(value, _derivedTypes.SelectForWrite(ContractOf(value, declared), value));
+
+    /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="NotSupportedException">The options cannot create a <typeparamref name="T"/>.</exception>
-    internal static T Deserialize<T>(string key, RawJson value, JsonSerializerOptions json) => For(json).Read<T>(key, value, typeof(T));
+    internal T Deserialize<T>(string key, RawJson stored) => Deserialize<T>(key, stored, Options.GetTypeInfo(typeof(T)));
 
-    /// <summary>Deserializes with the contract of <typeparamref name="T"/>, which needs no boxing, or of a related type.</summary>
-    internal static T Deserialize<T>(ReadOnlySpan<byte> json, JsonTypeInfo contract) =>
-        contract is JsonTypeInfo<T> typed ? JsonSerializer.Deserialize(json, typed)! : (T)JsonSerializer.Deserialize(json, contract)!;
-
-    /// <summary>Returns the contract that reads a stored value as a type.</summary>
-    internal static JsonTypeInfo ContractOf(RawJson stored, Type type, JsonSerializerOptions json)
-    {
-        var values = For(json);
-        return values._derivedTypes.SelectForRead(StoredObjects.ContractOf(type, values._options), stored.Utf8.Span);
-    }
+    /// <summary>Reads JSON as the type that <paramref name="value"/> is stored as, and serializes the result again.</summary>
+    internal RawJson ReadBack(string key, RawJson stored, object? value, Type declared) =>
+        SerializeAs(Deserialize<object?>(key, stored, ContractOf(value, declared)), declared);
 
     /// <inheritdoc cref="DerivedTypes.HasDiscriminator"/>
-    internal static bool HasDiscriminator(Type type, JsonSerializerOptions json)
+    internal bool HasDiscriminator(Type type) => _derivedTypes.HasDiscriminator(Options.GetTypeInfo(type));
+
+    /// <summary>Returns the contract that lists a type's properties. That of a nullable struct lists none.</summary>
+    internal JsonTypeInfo MembersOf(Type type)
     {
-        var values = For(json);
-        return values._derivedTypes.HasDiscriminator(values._options.GetTypeInfo(type));
+        var contract = Options.GetTypeInfo(type);
+        return contract.Kind != JsonTypeInfoKind.None && Nullable.GetUnderlyingType(type) is { } inner
+            ? Options.GetTypeInfo(inner)
+            : contract;
     }
-
-    /// <summary>Whether a value that is declared with this type may have data that is stored, but not read back.</summary>
-    internal static bool CanLose(Type type, JsonSerializerOptions json) =>
-        For(json)._unreadMembers.CanLose(StoredObjects.ContractOf(type, AmendedOptionsOf(json)));
-
-    /// <returns>The member whose stored data is lost if the value is read as this type; null if there is none.</returns>
-    internal static string? FindLoss(string key, RawJson stored, Type type, JsonSerializerOptions json)
-    {
-        var values = For(json);
-        var contract = ContractOf(stored, type, json);
-        if (!values._unreadMembers.CanLose(contract))
-        {
-            return null;
-        }
-
-        var rewritten = values.Write(values.Read<object?>(key, stored, type), type, log: null);
-        using var before = JsonDocument.Parse(stored.Utf8, ApiJson.DocumentOptions);
-        using var after = JsonDocument.Parse(rewritten.Utf8, ApiJson.DocumentOptions);
-        return values._unreadMembers.FindLoss(before.RootElement, after.RootElement, contract);
-    }
-
-    private static ValueJson For(JsonSerializerOptions json) => ByApplicationOptions.GetValue(json, static options => new(options));
 
     /// <summary>Adds the reflection-based resolver, as the serializer does when it first uses options that have none.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Called only where reflection is enabled.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Called only where reflection is enabled.")]
     private static void AddReflectionResolver(JsonSerializerOptions json) => json.MakeReadOnly(populateMissingResolver: true);
 
-    /// <returns>Null if the part cannot be read alone, because it has a reference to an object outside it.</returns>
-    private JsonElement? RewritePart(JsonElement part, Type type)
+    /// <summary>Prefers the value's own type, unless the declared type selects among its derived types itself.</summary>
+    private JsonTypeInfo ContractOf<T>(T value, Type declared)
     {
-        try
-        {
-            var value = Read<object?>(key: "", new(Encoding.UTF8.GetBytes(part.GetRawText())), type);
-            using var rewritten = JsonDocument.Parse(Write(value, type, log: null).Utf8, ApiJson.DocumentOptions);
-            return rewritten.RootElement.Clone();
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        var contract = Options.GetTypeInfo(declared);
+        var mayHideMembers = contract is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type.IsSealed: false };
+        return mayHideMembers && value is not null && Options.TryGetTypeInfo(value.GetType(), out var own) ? own : contract;
     }
 
-    private RawJson Write<T>(T value, Type declared, ClientLog? log) =>
-        new(HiddenMembers.Serialize(value, _derivedTypes.SelectForWrite(_options.GetTypeInfo(declared), value), log));
-
-    private T Read<T>(string key, RawJson stored, Type declared)
+    private T Deserialize<T>(string key, RawJson stored, JsonTypeInfo declared)
     {
         try
         {
-            var contract = _derivedTypes.SelectForRead(_options.GetTypeInfo(declared), stored.Utf8.Span);
-            var value = ReadInAnyCase<T>(stored.Utf8.Span, contract);
-            AmbiguousNames.ThrowIfAny(stored.Utf8, StoredObjects.ContractOf(contract.Type, _options));
-            return value;
+            var json = stored.Utf8.Span;
+            var contract = _derivedTypes.SelectForRead(declared, json);
+            return contract is JsonTypeInfo<T> typed
+                ? JsonSerializer.Deserialize(json, typed)!
+                : (T)JsonSerializer.Deserialize(json, contract)!;
         }
         catch (JsonException failure)
         {
@@ -134,14 +104,6 @@ internal sealed class ValueJson
             throw new NotSupportedException(Describe(failure), failure);
         }
 
-        string Describe(Exception failure) => $"The value of the key '{key}' cannot be read as {declared}. {failure.Message}";
-    }
-
-    private T ReadInAnyCase<T>(ReadOnlySpan<byte> json, JsonTypeInfo exact)
-    {
-        var lenient = _options.PropertyNameCaseInsensitive
-            ? null
-            : _caseInsensitiveContracts.GetOrAdd(exact.Type, static (type, options) => new(type, options), _options);
-        return lenient is not null && lenient.TryRead<T>(json, out var value) ? value : Deserialize<T>(json, exact);
+        string Describe(Exception failure) => $"The value of the key '{key}' cannot be read as {declared.Type}. {failure.Message}";
     }
 }

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text.Json;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Updates;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
@@ -10,10 +13,11 @@ public sealed class KeySnapshot
     private const string PlaceholderETag = "\"mock\"";
 
     private readonly IReadOnlyDictionary<string, Versioned<RawJson>> _reads;
-    private readonly JsonSerializerOptions _json;
+    private readonly ValueJson _values;
 
-    // Guarded by itself, because an asynchronous function may read concurrently.
-    private readonly HashSet<(string Key, Type Type)> _typedReads = [];
+    // What Get has returned, by key and by object. They are concurrent, because an asynchronous function may read concurrently.
+    private readonly ConcurrentDictionary<string, ImmutableList<ValueRead>> _readsByKey = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<object, ValueRead> _readsByValue = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>
     /// Creates a snapshot without keys, for a mock of <see cref="IDaprDynamoClient"/>. Add keys with <see cref="With{T}(string, T)"/>.
@@ -27,19 +31,7 @@ public sealed class KeySnapshot
     internal KeySnapshot(IReadOnlyDictionary<string, Versioned<RawJson>> reads, JsonSerializerOptions json)
     {
         _reads = reads;
-        _json = json;
-    }
-
-    /// <summary>The keys that <see cref="Get{T}"/> has returned, each with the type as which it was read.</summary>
-    internal IReadOnlyList<(string Key, Type Type)> TypedReads
-    {
-        get
-        {
-            lock (_typedReads)
-            {
-                return [.. _typedReads];
-            }
-        }
+        _values = ValueJson.For(json);
     }
 
     /// <summary>Returns a key's values and version.</summary>
@@ -49,10 +41,12 @@ public sealed class KeySnapshot
     public Versioned<T> Get<T>(string key)
     {
         var read = GetRaw(key);
-        IReadOnlyList<T> values = [.. read.Siblings.Select(value => ValueJson.Deserialize<T>(key, value, _json))];
-        lock (_typedReads)
+        IReadOnlyList<T> values = [.. read.Siblings.Select(value => _values.Deserialize<T>(key, value))];
+        var typed = ValueRead.Of(key, values, read.Siblings, _values);
+        _readsByKey.AddOrUpdate(key, [typed], (_, earlier) => earlier.Add(typed));
+        if (values is [{ } only and not (string or ValueType)])
         {
-            _typedReads.Add((key, typeof(T)));
+            _readsByValue[only] = typed;
         }
 
         return new(values, read.Clock, read.Coordinator) { ETag = read.ETag, ExpiresAt = read.ExpiresAt };
@@ -72,17 +66,29 @@ public sealed class KeySnapshot
         KeyAddress.ThrowIfInvalidKey(key);
         ArgumentNullException.ThrowIfNull(read);
         var reads = _reads.ToDictionary(StringComparer.Ordinal);
-        reads[key] = new([.. read.Siblings.Select(value => ValueJson.Serialize(value, _json))], read.Clock, read.Coordinator)
+        reads[key] = new([.. read.Siblings.Select(_values.Serialize)], read.Clock, read.Coordinator)
         {
             ETag = read.ETag,
             ExpiresAt = read.ExpiresAt,
         };
-        return new(reads, _json);
+        return new(reads, _values.Json);
     }
 
     /// <summary>Returns a copy of this snapshot in which a key was read, but has no value.</summary>
     /// <param name="key">The key.</param>
     public KeySnapshot WithMissing(string key) => With(key, new Versioned<RawJson>([], Clock: null, Coordinator: null));
+
+    /// <returns>Null if the key was not read.</returns>
+    internal Versioned<RawJson>? Find(string key) => _reads.GetValueOrDefault(key);
+
+    /// <summary>Finds the read that a value is a change of: the one that returned this object, or else one of the replaced key.</summary>
+    /// <param name="value">A value to write.</param>
+    /// <param name="replacedKey">The key whose value it replaces; null if there is none.</param>
+    internal ValueRead? FindOrigin(object? value, string? replacedKey)
+    {
+        var ofKey = replacedKey is null ? null : _readsByKey.GetValueOrDefault(replacedKey);
+        return value is null ? null : _readsByValue.GetValueOrDefault(value) ?? ofKey?.FindLast(read => read.Type.IsInstanceOfType(value));
+    }
 
     internal Versioned<RawJson> GetRaw(string key) => _reads.TryGetValue(key, out var read)
         ? read

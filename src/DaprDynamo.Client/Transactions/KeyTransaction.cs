@@ -18,6 +18,9 @@ public sealed class KeyTransaction
 {
     private readonly List<Entry> _entries = [];
 
+    // The keys that the operations so far have written, and whether they then have a value.
+    private readonly Dictionary<string, bool> _hasValueByWrittenKey = new(StringComparer.Ordinal);
+
     /// <summary>The number of operations.</summary>
     public int Count => _entries.Count;
 
@@ -43,6 +46,9 @@ public sealed class KeyTransaction
     public IReadOnlyList<TransactionOperation> Operations => _entries.ConvertAll(static entry => entry.Description);
 
     internal IReadOnlyList<BatchOperation> BatchOperations => _entries.ConvertAll(static entry => entry.Operation);
+
+    /// <summary>What a computed transaction has read; null for any other.</summary>
+    internal KeySnapshot? Read { get; init; }
 
     /// <inheritdoc cref="KeyRequest.Deadline"/>
     internal DateTimeOffset? Deadline { get; init; }
@@ -71,34 +77,46 @@ public sealed class KeyTransaction
     /// <summary>Adds a write that requires the key to have no value.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="expiry">When the value expires; by default, never.</param>
-    public BatchOperation<Versioned<T>> Create<T>(string key, T value, ValueExpiry expiry = default) => AddWrite(
-        new(TransactionOperationKind.Create, key) { Value = value, Expiry = expiry },
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null if the value never expires.</param>
+    public BatchOperation<Versioned<T>> Create<T>(string key, T value, ValueExpiry? ttl = null) => AddWrite(
+        new(TransactionOperationKind.Create, key) { Value = value, Expiry = ttl ?? ValueExpiry.Never },
         value,
-        json => KeyRequest.CreateIfAbsent(key, json, quorum: null, expiry));
+        json => KeyRequest.CreateIfAbsent(key, json, quorum: null, ttl));
+
+    /// <summary>The same as <see cref="Create"/>, because every operation of a transaction is linearizable.</summary>
+    /// <inheritdoc cref="Create"/>
+    public BatchOperation<Versioned<T>> TryCreate<T>(string key, T value, ValueExpiry? ttl = null) => Create(key, value, ttl);
 
     /// <summary>Adds a compare-and-swap.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="etag">The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> for any value.</param>
-    /// <param name="expiry">When the value expires; null to keep the key's expiry.</param>
-    public BatchOperation<Versioned<T>> Replace<T>(string key, T value, string etag, ValueExpiry? expiry = null)
+    /// <param name="ttl">A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>; null to keep the key's expiry.</param>
+    public BatchOperation<Versioned<T>> TryReplace<T>(string key, T value, string etag, ValueExpiry? ttl = null)
     {
         var tag = EntityTags.Parse(etag);
         return AddWrite(
-            new(TransactionOperationKind.Replace, key) { Value = value, ETag = etag, Expiry = expiry ?? ValueExpiry.Keep },
+            new(TransactionOperationKind.Replace, key) { Value = value, ETag = etag, Expiry = ttl ?? ValueExpiry.Keep },
             value,
-            json => KeyRequest.ReplaceIfMatch(key, json, tag, quorum: null, expiry ?? ValueExpiry.Keep));
+            json => KeyRequest.ReplaceIfMatch(key, json, tag, quorum: null, ttl));
     }
 
     /// <summary>Adds a write that replaces all of a key's values, or creates the key.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="expiry">When the value expires; by default, never. <see cref="ValueExpiry.Keep"/> requires an existing value.</param>
-    public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, ValueExpiry expiry = default) => AddWrite(
-        new(TransactionOperationKind.Overwrite, key) { Value = value, Expiry = expiry },
-        value,
-        json => KeyRequest.Overwrite(key, json, quorum: null, expiry));
+    /// <param name="ttl">
+    /// A <see cref="TimeSpan"/> or a <see cref="ValueExpiry"/>. With null, a key that a computed transaction has read keeps its expiry, and
+    /// any other value never expires.
+    /// </param>
+    public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, ValueExpiry? ttl = null)
+    {
+        KeyAddress.ThrowIfInvalidKey(key);
+        var expiry = ttl ?? (ReplacesReadKey(key) ? ValueExpiry.Keep : ValueExpiry.Never);
+        return AddWrite(
+            new(TransactionOperationKind.Overwrite, key) { Value = value, Expiry = expiry },
+            value,
+            json => KeyRequest.Overwrite(key, json, quorum: null, expiry));
+    }
 
     /// <summary>Adds an increment, whose rejection rejects the transaction. See <see cref="DaprDynamoClient.IncrementAsync"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -129,22 +147,24 @@ public sealed class KeyTransaction
         }
 
         var etag = options?.ETag is { } text ? EntityTags.Parse(text).Tag : null;
-        var expiry = ValueExpiry.AfterOrKeep(options?.Ttl);
+        var expiry = options?.Ttl ?? ValueExpiry.Keep;
         return Add(
             new(TransactionOperationKind.Patch, key) { Value = patch, ETag = etag, Expiry = expiry, PatchOptions = options },
             values => KeyRequest.Patch(key, patch, options, values),
-            static (response, json) => response.ToPatchResult(json),
+            (response, json) => patch.ToResult(response, options, json),
             static (_, _) => new PatchResult());
     }
 
-    /// <summary>Adds a delete of all of a key's values.</summary>
+    /// <summary>Adds a delete of all of a key's values. The key may be missing.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="etag">
-    /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> for any value. With null, the key may also be missing.
-    /// </param>
-    public void Delete(string key, string? etag = null) => AddWithoutResult(
-        new(TransactionOperationKind.Delete, key) { ETag = etag },
-        new(HttpMethod.Delete, key, Quorum: null) { IfMatch = etag is null ? null : EntityTags.Parse(etag) });
+    public void Delete(string key) =>
+        AddWithoutResult(new(TransactionOperationKind.Delete, key), new(HttpMethod.Delete, key, Quorum: null));
+
+    /// <summary>Adds a delete that requires a matching ETag.</summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="etag">The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> for any value.</param>
+    public void TryDelete(string key, string etag) => AddWithoutResult(
+        new(TransactionOperationKind.Delete, key) { ETag = etag }, KeyRequest.DeleteIfMatch(key, EntityTags.Parse(etag), quorum: null));
 
     /// <summary>
     /// Gives the operations their results as if the transaction had committed, for a mock of <see cref="IDaprDynamoClient"/>. It checks no
@@ -185,15 +205,34 @@ public sealed class KeyTransaction
     private void AddWithoutResult(TransactionOperation description, KeyRequest request) =>
         Add(description, _ => request, static (_, _) => true, static (_, _) => true);
 
-    private BatchOperation<Versioned<T>> AddWrite<T>(TransactionOperation description, T value, Func<RawJson, KeyRequest> request) => Add(
-        description,
-        values => request(values.Serialize(value)),
-        (written, _) => written.ToTransactionWriteResult(value),
-        static (write, _) => new Versioned<T>([(T)write.Value!], Clock: null, Coordinator: null));
+    private bool ReplacesReadKey(string key) => Read?.Find(key) is { } read && _hasValueByWrittenKey.GetValueOrDefault(key, read.Exists);
+
+    private BatchOperation<Versioned<T>> AddWrite<T>(TransactionOperation description, T value, Func<RawJson, KeyRequest> toRequest)
+    {
+        var key = description.Key;
+        KeyAddress.ThrowIfInvalidKey(key);
+        var origin = Read?.FindOrigin(value, ReplacesReadKey(key) ? key : null);
+        var replaced = description.Expiry == ValueExpiry.Keep && !_hasValueByWrittenKey.ContainsKey(key) ? Read?.Find(key) : null;
+        var isUnchanged = false;
+        return Add(description, CreateRequest, ToResult, (_, _) => new Versioned<T>([value], Clock: null, Coordinator: null));
+
+        KeyRequest CreateRequest(ValueJson values)
+        {
+            var write = toRequest(origin?.Apply(value) ?? values.Serialize(value));
+            isUnchanged = replaced is { Siblings: [var only] } && only == write.Value;
+            return isUnchanged
+                ? new(HttpMethod.Get, key, Quorum: null) { IsCheck = true, IfMatch = write.IfMatch ?? EntityTagHeaderValue.Any }
+                : write;
+        }
+
+        Versioned<T> ToResult(KeyResponse response, JsonSerializerOptions _) => isUnchanged
+            ? new([value], replaced!.Clock, replaced.Coordinator) { ETag = replaced.ETag, ExpiresAt = replaced.ExpiresAt }
+            : response.ToTransactionWriteResult(value);
+    }
 
     private BatchOperation<T> Add<T>(
         TransactionOperation description,
-        Func<ValueWriter, KeyRequest> request,
+        Func<ValueJson, KeyRequest> request,
         Func<KeyResponse, JsonSerializerOptions, T> read,
         Func<TransactionOperation, KeySnapshot, T> simulate)
     {
@@ -201,6 +240,11 @@ public sealed class KeyTransaction
         KeyAddress.ThrowIfInvalidKey(key);
         var operation = new BatchOperation<T>(request, read);
         _entries.Add(new(description, operation, snapshot => operation.Succeed(simulate(description, snapshot))));
+        if (description.IsWrite)
+        {
+            _hasValueByWrittenKey[key] = description.Kind != TransactionOperationKind.Delete;
+        }
+
         return operation;
     }
 

@@ -41,4 +41,6 @@ public sealed record TransactionOperation(TransactionOperationKind Kind, string 
 
     /// <summary>The options of a patch or an increment; null if it has none, and for other operations.</summary>
     public PatchOptions? PatchOptions { get; init; }
+
+    internal bool IsWrite => Kind is not (TransactionOperationKind.Get or TransactionOperationKind.Check);
 }

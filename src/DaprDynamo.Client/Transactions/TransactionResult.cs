@@ -12,8 +12,15 @@ public sealed record TransactionResult
     /// <summary>The key of that operation; null if the transaction has committed.</summary>
     public string? RejectedKey { get; init; }
 
-    /// <summary>If that operation is a patch or an increment, its <see cref="PatchResult.Reason"/>; otherwise null.</summary>
-    public string? Reason { get; init; }
+    /// <summary>
+    /// Why that operation was rejected: the <see cref="PatchResult.Reason"/> of a patch, or else
+    /// <see cref="PatchResult.ConditionFailedReason"/>. Null only if the transaction has committed.
+    /// </summary>
+    public string? Reason
+    {
+        get => field ?? (Committed ? null : PatchResult.ConditionFailedReason);
+        init;
+    }
 
     /// <summary>If that operation is a patch or an increment, its <see cref="PatchResult.PatchOperation"/>; otherwise null.</summary>
     public int? PatchOperation { get; init; }

@@ -17,47 +17,12 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <inheritdoc cref="KeyTransaction.IdempotencyKey"/>
     internal string? IdempotencyKey { get; init; }
 
-    private ValueWriter Values => new(json, store.Log);
+    private ValueJson Values => ValueJson.For(json);
 
-    internal async Task<TransactionResult> SendAsync(
-        IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
+    internal async Task<TransactionResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken)
     {
-        if (operations.Count == 0)
-        {
-            return new();
-        }
-
-        List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(Values))];
-        try
-        {
-            var request = Combine(requests, quorum);
-            ThrowIfTooLarge(request.BatchJson!.Length);
-            using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-            if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
-            {
-                FailAll(operations, response.ToException());
-                var patch = requests[index].IsPatch ? response.ToPatchResult(json) : null;
-                return new()
-                {
-                    RejectedIndex = index,
-                    RejectedKey = requests[index].Key,
-                    Reason = patch?.Reason,
-                    PatchOperation = patch?.PatchOperation,
-                };
-            }
-
-            foreach (var (operation, result) in operations.Zip(response.ReadBatchResults(requests)))
-            {
-                operation.ApplyResponse(result, json);
-            }
-
-            return new();
-        }
-        catch (DaprDynamoException failure)
-        {
-            FailAll(operations, failure);
-            throw;
-        }
+        using var rejection = await SendAsync(transaction.BatchOperations, transaction.Quorum, cancellationToken).ConfigureAwait(false);
+        return rejection is null ? new() : ToResult(rejection, transaction.Operations, rejection.RejectedOperationIndex!.Value);
     }
 
     /// <summary>Runs a read-modify-write loop with optimistic concurrency control.</summary>
@@ -83,6 +48,43 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         }
     }
 
+    /// <returns>The response if an operation has rejected the transaction; null if it has committed.</returns>
+    private async Task<KeyResponse?> SendAsync(IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
+    {
+        if (operations.Count == 0)
+        {
+            return null;
+        }
+
+        List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(Values))];
+        try
+        {
+            var request = Combine(requests, quorum);
+            ThrowIfTooLarge(request.BatchJson!.Length);
+            var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+            if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
+            {
+                FailAll(operations, response.ToException());
+                return response;
+            }
+
+            using (response)
+            {
+                foreach (var (operation, result) in operations.Zip(response.ReadBatchResults(requests)))
+                {
+                    operation.ApplyResponse(result, json);
+                }
+            }
+
+            return null;
+        }
+        catch (DaprDynamoException failure)
+        {
+            FailAll(operations, failure);
+            throw;
+        }
+    }
+
     /// <returns>Null if a key has changed since it was read.</returns>
     private async Task<TransactionResult?> AttemptAsync(
         IReadOnlyList<string> keys,
@@ -92,18 +94,17 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     {
         var reads = await ReadAsync(keys, cancellationToken).ConfigureAwait(false);
         var snapshot = new KeySnapshot(reads, json);
-        var writes = new KeyTransaction();
+        var writes = new KeyTransaction { Read = snapshot };
         await update(snapshot, writes).ConfigureAwait(false);
         var operations = writes.Operations;
 
         // Transactions that only read a shared key, such as a configuration, do not conflict, and must not run one at a time.
-        turn.StartWaiting(keys.Except(operations.Where(IsWrite).Select(static operation => operation.Key), StringComparer.Ordinal));
+        var writtenKeys = operations.Where(static operation => operation.IsWrite).Select(static operation => operation.Key);
+        turn.StartWaiting(keys.Except(writtenKeys, StringComparer.Ordinal));
         if (writes.Count == 0)
         {
             return new();
         }
-
-        RewriteCheck.Check(snapshot, operations, Values);
 
         // The checks come first, so that they see the keys before the caller's writes.
         var checks = new KeyTransaction();
@@ -112,32 +113,37 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             checks.Check(key, reads[key].ETag);
         }
 
-        var result = await SendAsync([.. checks.BatchOperations, .. writes.BatchOperations], writes.Quorum, cancellationToken)
+        using var rejection = await SendAsync([.. checks.BatchOperations, .. writes.BatchOperations], writes.Quorum, cancellationToken)
             .ConfigureAwait(false);
-        var isConflict = await IsConflictAsync(result, checks, cancellationToken).ConfigureAwait(false);
-        return isConflict ? null : result with { RejectedIndex = result.RejectedIndex - checks.Count };
-
-        static bool IsWrite(TransactionOperation operation) =>
-            operation.Kind is not (TransactionOperationKind.Get or TransactionOperationKind.Check);
-    }
-
-    private async Task<bool> IsConflictAsync(TransactionResult result, KeyTransaction checks, CancellationToken cancellationToken)
-    {
-        if (result.Committed || result.RejectedIndex < checks.Count)
+        if (rejection is null)
         {
-            return !result.Committed;
+            return new();
         }
 
         // The store names only one unmet condition. The caller's may have failed because it was computed from outdated values.
-        var checksAlone = await SendAsync(checks.BatchOperations, quorum: null, cancellationToken).ConfigureAwait(false);
-        return !checksAlone.Committed;
+        var index = rejection.RejectedOperationIndex!.Value - checks.Count;
+        var isConflict = index < 0 || !(await CommitAsync(checks, cancellationToken).ConfigureAwait(false)).Committed;
+        return isConflict ? null : ToResult(rejection, operations, index);
+    }
+
+    /// <exception cref="DaprDynamoException">The operation was rejected although it has no such condition.</exception>
+    private TransactionResult ToResult(KeyResponse rejection, IReadOnlyList<TransactionOperation> operations, int index)
+    {
+        var operation = operations[index];
+        var patch = operation switch
+        {
+            { Kind: TransactionOperationKind.Patch, Value: KeyPatch sent } => sent.ToResult(rejection, operation.PatchOptions, json),
+            { Kind: TransactionOperationKind.Overwrite } => throw rejection.ToException(),
+            _ => null,
+        };
+        return new() { RejectedIndex = index, RejectedKey = operation.Key, Reason = patch?.Reason, PatchOperation = patch?.PatchOperation };
     }
 
     private async Task<Dictionary<string, Versioned<RawJson>>> ReadAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken)
     {
         var transaction = new KeyTransaction();
         var reads = keys.ToDictionary(static key => key, transaction.GetRaw, StringComparer.Ordinal);
-        await SendAsync(transaction.BatchOperations, quorum: null, cancellationToken).ConfigureAwait(false);
+        await CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
         return reads.ToDictionary(static read => read.Key, static read => read.Value.Result, StringComparer.Ordinal);
     }
 

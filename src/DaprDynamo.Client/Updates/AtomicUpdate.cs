@@ -12,7 +12,7 @@ namespace DaprDynamo.Client.Updates;
 internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, TimeProvider time)
 {
     /// <summary>Runs the update.</summary>
-    /// <returns>The value as it was written.</returns>
+    /// <returns>The key's value after the update.</returns>
     internal async Task<Versioned<T>> RunAsync(CancellationToken cancellationToken)
     {
         update.ThrowIfInvalid();
@@ -38,12 +38,18 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         }
     }
 
-    /// <returns>The value as it was written; null if another client wrote first.</returns>
+    /// <returns>The key's value after the update; null if another client wrote first.</returns>
     private async Task<Versioned<T>?> AttemptAsync(ReadConsistency consistency, CancellationToken cancellationToken)
     {
         using var read = await SendAsync(KeyRequest.Read(update.Key, consistency, update.Quorum), cancellationToken).ConfigureAwait(false);
         var current = read.ToGetResult<T>(update.Values.Json);
-        var (value, json) = update.Apply(current.Siblings, current.Exists ? read.ReadRawValues() : []);
+        if (update.Apply(current.Siblings, current.Exists ? read.ReadRawValues() : []) is not var (value, json))
+        {
+            // No conditional write will prove that the function has seen the latest value, so a strong read must.
+            var isLatest = consistency == ReadConsistency.Strong || await IsLatestAsync(current, cancellationToken).ConfigureAwait(false);
+            return isLatest ? current : null;
+        }
+
         var request = current.Exists
             ? KeyRequest.ReplaceIfMatch(update.Key, json, read.Tag ?? throw read.ToException(), update.Quorum, update.Expiry)
             : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, update.FirstExpiry);
@@ -54,6 +60,13 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             HttpStatusCode.PreconditionFailed or HttpStatusCode.Conflict => null,
             _ => throw write.ToException(),
         };
+    }
+
+    private async Task<bool> IsLatestAsync(Versioned<T> current, CancellationToken cancellationToken)
+    {
+        var request = KeyRequest.Read(update.Key, ReadConsistency.Strong, update.Quorum);
+        using var latest = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return latest.ToRawGetResult().ETag == current.ETag;
     }
 
     /// <summary>Sends the read or the conditional write of an atomic update, and throws if the request fails.</summary>

@@ -23,22 +23,27 @@ internal static class KeyUpdate
 /// <param name="Quorum">How many replicas must respond; null for the cluster's default.</param>
 /// <param name="Values">Serializes the values.</param>
 internal sealed record KeyUpdate<T>(
-    string Key, Func<IReadOnlyList<T>, T> Resolve, ValueExpiry Expiry, int MaxTries, int? Quorum, ValueWriter Values)
+    string Key, Func<IReadOnlyList<T>, T> Resolve, ValueExpiry Expiry, int MaxTries, int? Quorum, ValueJson Values)
 {
     /// <summary>The expiry to write if the key has none that could be kept.</summary>
     internal ValueExpiry FirstExpiry => Expiry == ValueExpiry.Keep ? ValueExpiry.Never : Expiry;
 
-    /// <summary>Calls the application's function, and serializes its result.</summary>
+    /// <summary>Calls the application's function, and applies its changes to the stored JSON.</summary>
     /// <param name="current">The key's values.</param>
     /// <param name="stored">The same values, as they are stored.</param>
-    /// <exception cref="NotSupportedException">The old or the new value has data that the type does not read back.</exception>
-    internal (T Value, RawJson Json) Apply(IReadOnlyList<T> current, IReadOnlyList<RawJson> stored)
+    /// <returns>Null if there is nothing to write.</returns>
+    /// <exception cref="NotSupportedException">The change would lose data.</exception>
+    internal (T Value, RawJson Json)? Apply(IReadOnlyList<T> current, IReadOnlyList<RawJson> stored)
     {
-        LossCheck.CheckRead(Key, stored, typeof(T), Values);
+        var read = ValueRead.Of(Key, current, stored, Values);
         var value = Resolve(current);
-        var json = Values.Serialize(value);
-        LossCheck.CheckReadBack(Key, json, typeof(T), Values.Json);
-        return (value, json);
+        if (value is null && stored.Count == 0)
+        {
+            return null;
+        }
+
+        var json = read.Apply(value);
+        return stored is [var only] && only == json && Expiry == ValueExpiry.Keep ? null : (value, json);
     }
 
     /// <summary>Checks the arguments, under the names that they have in the client's methods.</summary>

@@ -38,7 +38,11 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
         Versioned<T>? written = null;
         for (var tries = 1; ; tries++)
         {
-            var (value, json) = update.Apply(current.Siblings, stored);
+            if (update.Apply(current.Siblings, stored) is not var (value, json))
+            {
+                return current;
+            }
+
             try
             {
                 var isLastTry = tries == update.MaxTries;

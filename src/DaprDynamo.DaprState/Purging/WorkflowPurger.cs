@@ -68,12 +68,12 @@ public sealed class WorkflowPurger(IDaprDynamoClient client, PurgeRule rule)
         var transaction = new KeyTransaction();
         if (needsParts)
         {
-            transaction.Replace(id.MetadataKey, StateValue.Encode(ReadOnlyMemory<byte>.Empty), etag);
+            transaction.TryReplace(id.MetadataKey, StateValue.Encode(ReadOnlyMemory<byte>.Empty), etag);
             keys.RemoveAll(key => StaleEntries.EntryOf(id, key) is not null);
         }
         else
         {
-            transaction.Delete(id.MetadataKey, etag);
+            transaction.TryDelete(id.MetadataKey, etag);
         }
 
         keys.ForEach(key => transaction.Delete(key));

@@ -29,18 +29,18 @@ internal sealed class PortalKeys(FailoverHandler nodes)
 
     /// <summary>Reads a key.</summary>
     public Task<Versioned<JsonElement>> GetAsync(string key, int? quorum, CancellationToken cancellationToken) =>
-        WrapArgumentErrorsAsync(() => _client.GetAsync<JsonElement>(key, quorum, cancellationToken));
+        WrapArgumentErrorsAsync(() => _client.GetAsync<JsonElement>(key, ReadConsistency.Eventual, quorum, cancellationToken));
 
     /// <summary>
     /// Creates a key without using consensus, so concurrent callers may all succeed and create siblings. Returns false if the key already
     /// has a value.
     /// </summary>
     public async Task<bool> CreateAsync(string key, JsonElement value, int? quorum) =>
-        (await WrapArgumentErrorsAsync(() => _client.CreateAsync(key, value, quorum, CancellationToken.None))).Created;
+        (await WrapArgumentErrorsAsync(() => _client.CreateAsync(key, value, quorum: quorum))).Created;
 
     /// <summary>Replaces the values that the clock identifies. Concurrently written values remain as siblings.</summary>
     public Task PutAsync(string key, JsonElement value, string clock, int? quorum) =>
-        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, quorum, CancellationToken.None));
+        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, ValueExpiry.Never, quorum));
 
     /// <summary>Starts an action whose writes have no condition.</summary>
     public OperatorWrites BeginWrites() => new(_client);
@@ -54,7 +54,7 @@ internal sealed class PortalKeys(FailoverHandler nodes)
     public Task<TransactionResult> TryMoveAsync(string key, Versioned<JsonElement> read, string newKey) => WrapArgumentErrorsAsync(() =>
     {
         var move = new KeyTransaction();
-        move.Delete(key, read.ETag!);
+        move.TryDelete(key, read.ETag!);
         move.Create(newKey, read.Value, ValueExpiry.At(read.ExpiresAt));
         return _client.TransactAsync(move);
     });

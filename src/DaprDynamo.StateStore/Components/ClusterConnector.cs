@@ -96,7 +96,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         var client = new DaprDynamoClient(_http, OptionsFor(settings) with { TimeoutMs = ProbeTimeoutMs }, time: null, logger);
         try
         {
-            await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
+            await client.GetAsync<RawJson>(ProbeKey, ReadConsistency.Eventual, quorum: 1, cancellationToken);
             return null;
         }
         catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)

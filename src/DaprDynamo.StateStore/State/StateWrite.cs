@@ -105,11 +105,14 @@ internal sealed class StateWrite
                 transaction.Check(Key, etag: null);
                 transaction.Delete(Key);
                 break;
-            case (null, _):
-                transaction.Delete(Key, _etag);
+            case (null, null):
+                transaction.Delete(Key);
+                break;
+            case (null, { } etag):
+                transaction.TryDelete(Key, etag);
                 break;
             case ({ } value, { } etag):
-                transaction.Replace(Key, value, etag, _expiry);
+                transaction.TryReplace(Key, value, etag, _expiry);
                 break;
             case ({ } value, null) when _requiresAbsence:
                 transaction.Create(Key, value, _expiry);

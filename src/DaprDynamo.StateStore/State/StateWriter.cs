@@ -63,7 +63,7 @@ internal static class StateWriter
     private static async Task<WriteResult[]> SendAsync(
         DaprDynamoClient client, StateWrite[] writes, DateTimeOffset? deadline, CancellationToken cancellationToken)
     {
-        var batch = new KeyBatch { RetriesRejectedOperations = true, Deadline = deadline };
+        var batch = new KeyBatch { RetriesRejectedOperations = true, ChecksEachOperation = true, Deadline = deadline };
         var results = Array.ConvertAll(writes, write => new WriteResult(write, write.AddTo(batch)));
         try
         {

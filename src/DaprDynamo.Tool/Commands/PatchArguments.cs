@@ -50,6 +50,7 @@ internal sealed class PatchArguments
             ETag = run.ValueOf(_ifMatch),
             IdempotencyKey = run.ValueOf(_idempotencyKey),
             Quorum = run.ValueOf(_quorum),
+            ReturnsEveryRejection = true,
         };
         await using var cluster = await run.ConnectAsync();
         var result = await cluster.Keys.PatchAsync(key, patch, options, run.Stopping);

@@ -39,7 +39,7 @@ internal sealed class LoadWorker(
             try
             {
                 await (isRead
-                    ? client.GetAsync<JsonElement>(keys[index], quorum: null, cancellationToken)
+                    ? client.GetAsync<JsonElement>(keys[index], cancellationToken: cancellationToken)
                     : WriteAsync(index));
                 recorder.RecordSuccess(TimeProvider.System.GetElapsedTime(startedAt));
             }

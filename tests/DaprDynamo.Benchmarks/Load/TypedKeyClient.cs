@@ -102,7 +102,7 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
     {
         var transaction = new KeyTransaction();
         var writes = Enumerable.Range(0, ITransactionClient.KeysPerTransaction).Select(_ => NextKey())
-            .ToDictionary(static key => key, key => transaction.Replace(KeyOf(key), value, _tags[key]));
+            .ToDictionary(static key => key, key => transaction.TryReplace(KeyOf(key), value, _tags[key]));
         var result = await client.TransactAsync(transaction);
         foreach (var (key, write) in writes.Where(static each => each.Value.Succeeded))
         {

@@ -32,7 +32,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         await new EntryWriter(Large, new WriteOptions()).WriteAsync(many.ToAsyncEnumerable());
         var clock = (await Large.CreateAsync($"{_prefix}siblings", "replaced")).Current.Clock!;
         await Large.PutAsync($"{_prefix}siblings", "a", clock, ValueExpiry.At(Tomorrow));
-        await Large.PutAsync($"{_prefix}siblings", "b", clock);
+        await Large.PutAsync($"{_prefix}siblings", "b", clock, ValueExpiry.Never);
         await Large.PutAsync($"{_prefix}siblings", "c", clock, ValueExpiry.At(Tomorrow.AddHours(1)));
         await Large.CreateAsync($"{_prefix}ü/../ ?#", 1, ValueExpiry.At(Tomorrow));
         await Large.CreateAsync($"{_prefix}deleted", 1);

@@ -27,7 +27,7 @@ public sealed class RejectedItemTests
         BatchOperation[] operations = [ordinary.Overwrite("a", 1), ordinary.Get<int>("b")];
         var writer = new EntryWriter(client, new WriteOptions { RetryTimeout = TimeSpan.Zero });
 
-        await client.BatchAsync(ordinary);
+        await Assert.ThrowsAsync<DaprDynamoException>(() => client.BatchAsync(ordinary));
         var report = await writer.WriteAsync(Numbered("k", 2).ToAsyncEnumerable());
 
         Assert.All(operations, operation => Assert.Equal(ProblemTypes.NoMajority, operation.Failure?.ProblemType));

@@ -77,7 +77,7 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         var kept = batch.TryDelete("b/created", replaced.ETag!);
         var overwritten = batch.Overwrite("b/overwritten", 5);
         Assert.Throws<InvalidOperationException>(() => got.Result);
-        await client.BatchAsync(batch);
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => client.BatchAsync(batch));
 
         Assert.Equal((1, created.Clock, created.ETag), (got.Result.Value, got.Result.Clock, got.Result.ETag));
         Assert.False(absent.Result.Exists);
@@ -91,6 +91,7 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         // Expect the put to fail with 400, because its causal context (clock) belongs to another key.
         Assert.Equal(HttpStatusCode.BadRequest, Assert.IsType<DaprDynamoRequestException>(put.Failure).Status);
         Assert.Same(put.Failure, Assert.Throws<DaprDynamoRequestException>(() => put.Result));
+        Assert.Same(put.Failure, failure.InnerException);
         Assert.Equal(10, batch.Count);
     }
 

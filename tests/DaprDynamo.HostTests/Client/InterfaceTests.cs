@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Documentation;
+using DaprDynamo.TestKit.Fakes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -12,21 +13,15 @@ public sealed class InterfaceTests
 {
     private const BindingFlags OwnPublic = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly;
 
-    /// <summary>The public members of the class that the interface omits, each with the reason.</summary>
-    private static readonly Dictionary<string, string> Omitted = new()
-    {
-        [nameof(DaprDynamoClient.Json)] = "It configures serialization, which a fake does not need.",
-    };
-
     [Fact]
-    public void Every_public_client_member_is_in_the_interface_unless_explicitly_exempted()
+    public void Every_public_client_member_is_in_the_interface()
     {
         var implementations = typeof(DaprDynamoClient).GetInterfaceMap(typeof(IDaprDynamoClient)).TargetMethods;
 
         var missing = typeof(DaprDynamoClient).GetMembers(OwnPublic)
             .Where(member => member is not (ConstructorInfo or MethodInfo { IsSpecialName: true }) && !implementations.Contains(member));
 
-        Assert.Equal(Omitted.Keys, missing.Select(member => member.Name));
+        Assert.Empty(missing);
     }
 
     [Fact]
@@ -34,8 +29,27 @@ public sealed class InterfaceTests
         Assert.Equal(SignaturesOf(typeof(DaprDynamoClient)), SignaturesOf(typeof(IDaprDynamoClient)));
 
     [Fact]
-    public void Every_interface_method_has_a_default_body_so_that_new_ones_break_no_fake() =>
-        Assert.DoesNotContain(typeof(IDaprDynamoClient).GetMethods(), method => method.IsAbstract);
+    public void Interface_has_no_default_bodies() =>
+        Assert.All(typeof(IDaprDynamoClient).GetMethods(), method => Assert.True(method.IsAbstract, method.Name));
+
+    [Fact]
+    public void Operation_has_the_same_parameters_on_the_client_in_a_batch_and_in_a_transaction()
+    {
+        foreach (var name in new[] { "Create", "TryCreate", "TryReplace", "TryDelete", "Overwrite", "Increment", "Patch", "Put", "Get" })
+        {
+            var ofClient = ParametersOf(typeof(DaprDynamoClient), name + "Async")[..^1];
+            Assert.Equal(ofClient, ParametersOf(typeof(KeyBatch), name));
+
+            // A transaction is linearizable, and has one quorum.
+            if (name is not ("Put" or "Get"))
+            {
+                Assert.Equal(ofClient.Where(one => one.Name != "quorum"), ParametersOf(typeof(KeyTransaction), name));
+            }
+        }
+
+        static (string? Name, string Type)[] ParametersOf(Type type, string method) =>
+            [.. type.GetMethod(method, OwnPublic)!.GetParameters().Select(one => (one.Name, one.ParameterType.ToString()))];
+    }
 
     [Theory]
     [InlineData(null, false)]
@@ -61,40 +75,6 @@ public sealed class InterfaceTests
         using var pinned = builder.Services.AddKeyedSingleton(key, client).BuildServiceProvider();
 
         Assert.Same(client, pinned.GetRequiredKeyedService<IDaprDynamoClient>(key));
-    }
-
-    [Fact]
-    [Trait("Tier", "Second")]
-    public async Task Fake_with_few_methods_serves_reads_writes_batches_and_locks()
-    {
-        const string program = """
-            IDaprDynamoClient store = new FakeStore();
-            await using var lease = await store.AcquireLockAsync("lock", TimeSpan.FromSeconds(30));
-            await store.OverwriteAsync("a", 1);
-            var batch = new KeyBatch();
-            var read = batch.Get<int>("a");
-            await store.BatchAsync(batch);
-            testResult = (read.Result.Value, (await store.GetAsync<int>("b")).Exists, lease.IsHeld);
-
-            public sealed class FakeStore : IDaprDynamoClient
-            {
-                private readonly Dictionary<string, object?> _values = [];
-
-                public Task<Versioned<T>> GetAsync<T>(string key, ReadConsistency consistency, int? quorum, CancellationToken token) =>
-                    Task.FromResult(new Versioned<T>(_values.TryGetValue(key, out var value) ? [(T)value!] : [], "clock", null));
-
-                public Task<Versioned<T>> OverwriteAsync<T>(string key, T value, int? quorum, TimeSpan? ttl, CancellationToken token)
-                {
-                    _values[key] = value;
-                    return GetAsync<T>(key, ReadConsistency.Strong, quorum, token);
-                }
-
-                public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken token) =>
-                    Task.FromResult(new LockLease(name));
-            }
-            """;
-
-        Assert.Equal((1, false, true), await new CSharpExample(program).RunAsync());
     }
 
     [Fact]
@@ -129,25 +109,15 @@ public sealed class InterfaceTests
     [Fact]
     public async Task Exception_from_a_fake_client_fails_only_one_operation_of_a_batch()
     {
-        IDaprDynamoClient fake = new DeletingFake();
+        var fake = PartialMock.Of<IDaprDynamoClient>(new DeletingFake("overloaded"));
         var batch = new KeyBatch();
         var failed = batch.Delete("overloaded");
         var deleted = batch.Delete("a");
 
-        await fake.BatchAsync(batch);
+        await Assert.ThrowsAsync<DaprDynamoException>(() => batch.ExecuteIndividuallyAsync(fake));
 
         Assert.IsType<QuorumNotReachedException>(failed.Failure);
         Assert.True(deleted.Result);
-    }
-
-    [Fact]
-    public async Task Calling_an_unimplemented_method_of_a_fake_client_throws_with_the_method_name()
-    {
-        IDaprDynamoClient fake = new DeletingFake();
-
-        var failure = await Assert.ThrowsAsync<NotSupportedException>(() => fake.OverwriteAsync("a", 1));
-
-        Assert.StartsWith("DeletingFake does not implement IDaprDynamoClient.OverwriteAsync", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -172,9 +142,9 @@ public sealed class InterfaceTests
         .Select(method => $"{method} {string.Join(' ', method.GetParameters().Select(one => $"{one.Name}={one.RawDefaultValue}"))}")
         .Order(StringComparer.Ordinal);
 
-    private sealed class DeletingFake : IDaprDynamoClient
+    private sealed class DeletingFake(string failingKey)
     {
         public Task<bool> DeleteAsync(string key, string? clock, int? quorum, CancellationToken cancellationToken) =>
-            key == "overloaded" ? throw new QuorumNotReachedException("Too few replicas responded.", 2, 1, 3) : Task.FromResult(true);
+            key == failingKey ? throw new QuorumNotReachedException("Too few replicas responded.", 2, 1, 3) : Task.FromResult(true);
     }
 }

@@ -29,6 +29,7 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
     {
         var key = Guid.NewGuid().ToString("N");
         var clock = (await store.Client().OverwriteAsync(key, 0)).Clock!;
+        var ttl = TimeSpan.FromSeconds(599.5);
         var sent = new List<string>();
         var client = store.Client(new InterceptingHandler(async (request, forward) =>
         {
@@ -46,12 +47,11 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
             ["siblings"] = (new SiblingValue<int>[] { new(4711) }, "\"value\":4711"),
             ["clock"] = (clock, $"clock\\W+{Regex.Escape(clock)}"),
             ["etag"] = ("\"other\"", @"Match\W+other"),
-            ["ttl"] = (TimeSpan.FromSeconds(599.5), @"ttl\W+600"),
-            ["expiry"] = (ValueExpiry.At(DateTimeOffset.UtcNow.AddDays(1)), @"ttl\W+\d{4}-\d\d-\d\dT"),
+            ["ttl"] = (method.Name == nameof(client.RenewAsync) ? ttl : (object)ValueExpiry.After(ttl), @"ttl\W+600"),
             ["quorum"] = (7, @"quorum\W+7"),
             ["consistency"] = (ReadConsistency.Strong, @"consistency\W+strong"),
             ["amount"] = (-1.5m, "\"value\":-1.5"),
-            ["path"] = ("/n", "\"path\":\"/n\""),
+            ["path"] = ("", "\"path\":\"\""),
             ["min"] = (-2m, "\"min\":-2"),
             ["max"] = (2m, "\"max\":2"),
             ["patch"] = (new KeyPatch().Replace("", 4711), "\"value\":4711"),

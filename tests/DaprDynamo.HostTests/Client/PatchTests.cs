@@ -86,17 +86,17 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
         await _client.OverwriteAsync(_key, 1e37);
         var client = CreateClientThatLosesOneResponse(() => _client.OverwriteAsync(_key, 0));
 
-        var result = await SendAsync(client, form, new KeyPatch().Increment("", 0.001m));
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => SendAsync(client, form, new KeyPatch().Increment("", 0.001m)));
 
-        Assert.Equal(PatchFailureReasons.TooManyDigits, result.Reason);
+        Assert.Equal((PatchFailureReasons.TooManyDigits, OperationOutcome.NotApplied), (failure.Reason, failure.Outcome));
     }
 
     [Theory]
     [MemberData(nameof(Forms))]
-    public async Task Rejection_is_a_result_with_a_reason(Form form)
+    public async Task Unmet_condition_is_a_result_with_a_reason(Form form)
     {
         var patch = new KeyPatch().Increment("").Increment("", -5, min: 0);
-        Assert.Equal(PatchResult.NotFoundReason, (await SendAsync(_client, form, patch)).Reason);
+        Assert.Equal(PatchResult.NotFoundReason, (await SendAsync(_client, form, patch, new() { CreateIfMissing = false })).Reason);
         var outdated = await _client.IncrementAsync(_key);
         await _client.IncrementAsync(_key);
 
@@ -152,7 +152,7 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
         var exact = batch.Increment(_key);
         var skipping = batch.Increment($"{_key}/hits", options: new() { SkipReceipt = true });
 
-        await client.BatchAsync(batch);
+        await Assert.ThrowsAsync<DaprDynamoException>(() => client.BatchAsync(batch));
 
         Assert.Equal((1, OperationOutcome.Unknown, false), (exact.Result.GetInt64(), skipping.Failure?.Outcome, hasHeader[0]));
         Assert.Equal(1, (await _client.GetAsync<int>($"{_key}/hits", ReadConsistency.Strong)).Value);

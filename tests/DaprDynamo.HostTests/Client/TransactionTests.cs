@@ -163,8 +163,8 @@ public sealed class TransactionTests(RunningStore store) : IClassFixture<Running
         var client = store.Client();
         var created = (await client.TryCreateAsync("keep/1", 1, ttl: TimeSpan.FromHours(1))).Current;
         var transaction = new KeyTransaction { Quorum = 1 };
-        var first = transaction.Replace("keep/1", 2, created.ETag!);
-        var last = transaction.Replace("keep/1", 3, "*");
+        var first = transaction.TryReplace("keep/1", 2, created.ETag!);
+        var last = transaction.TryReplace("keep/1", 3, "*");
 
         await client.TransactAsync(transaction);
 

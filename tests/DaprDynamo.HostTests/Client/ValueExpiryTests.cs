@@ -65,5 +65,5 @@ public sealed class ValueExpiryTests(RunningStore store) : IClassFixture<Running
 
     [Fact]
     public Task Create_cannot_keep_an_expiry() =>
-        Assert.ThrowsAsync<ArgumentException>("expiry", () => _client.TryCreateAsync(_key, 1, ValueExpiry.Keep));
+        Assert.ThrowsAsync<ArgumentException>("ttl", () => _client.TryCreateAsync(_key, 1, ValueExpiry.Keep));
 }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using DaprDynamo.Client;
-using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -11,90 +10,87 @@ namespace DaprDynamo.HostTests.Client;
 public sealed class ValueSafetyTests(RunningStore store) : IClassFixture<RunningStore>
 {
     private readonly string _key = $"safety/{Guid.NewGuid():N}";
-    private readonly FakeLogger _logger = new();
 
     public static TheoryData<string> UpdateMethods => ["Update", "Merge", "Transact"];
 
     // On this clock, no turn of a computed transaction ends because it is slow.
     private DaprDynamoClient Client =>
-        field ??= new(new HttpClient(), LongTimeouts.Client with { BaseAddress = store.Address }, new FakeTimeProvider(), _logger);
+        field ??= new(new HttpClient(), LongTimeouts.Client with { BaseAddress = store.Address }, new FakeTimeProvider());
 
-    [Fact]
-    public async Task Read_throws_after_a_patch_has_added_a_member_in_another_case()
+    [Theory]
+    [MemberData(nameof(UpdateMethods))]
+    public async Task Update_keeps_unknown_members_private_setters_and_the_expiry(string method)
     {
-        await Client.OverwriteAsync(_key, new Badge(41));
-        await Client.PatchAsync(_key, new KeyPatch().Add("/Unread", 1));
+        var first = await Client.OverwriteAsync(_key, new { owner = "Ann", phone = "555", balance = 100 }, TimeSpan.FromHours(1));
 
-        var failure = await Assert.ThrowsAsync<JsonException>(() => Client.GetAsync<Badge>(_key));
+        await UpdateAsync<Account>(method, old => old.Rename("Bo").Deposit(5));
 
-        Assert.Contains("'unread' and 'Unread'", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("""{"owner":"Bo","phone":"555","balance":105,"initial":"B"}""", await ReadStoredAsync());
+        Assert.Equal(first.ExpiresAt, (await Client.GetAsync<Account>(_key)).ExpiresAt);
     }
 
     [Theory]
     [MemberData(nameof(UpdateMethods))]
-    public async Task Update_that_would_reset_a_private_setter_throws_and_writes_nothing(string method)
+    public async Task Update_without_a_change_writes_nothing(string method)
     {
-        await Client.OverwriteAsync(_key, new Account { Owner = "Ann" }.Deposit(100));
+        var first = await Client.OverwriteAsync(_key, new PhoneContact("Ann", "555"));
 
-        var failure = await Assert.ThrowsAsync<NotSupportedException>(() => UpdateAsync<Account>(method, old => old.Rename("Anna")));
+        await UpdateAsync<Contact>(method, old => old with { Name = "Ann" });
 
-        Assert.Contains("Account.Balance", failure.Message, StringComparison.Ordinal);
-        Assert.Equal("""{"owner":"Ann","balance":100,"initial":"A"}""", await ReadStoredAsync());
-    }
-
-    [Theory]
-    [MemberData(nameof(UpdateMethods))]
-    public async Task Update_throws_before_it_stores_what_it_cannot_read_back(string method)
-    {
-        await Client.OverwriteAsync(_key, new Account { Owner = "Ann" });
-        await UpdateAsync<Account>(method, old => old.Rename("Bo"));
-
-        await Assert.ThrowsAsync<NotSupportedException>(() => UpdateAsync<Account>(method, old => old.Deposit(100)));
-
-        Assert.Equal("""{"owner":"Bo","balance":0,"initial":"B"}""", await ReadStoredAsync());
+        Assert.Equal(first.ETag, (await Client.GetAsync<Contact>(_key, ReadConsistency.Strong)).ETag);
     }
 
     [Fact]
-    public async Task Computed_transaction_may_read_a_part_of_a_value_but_not_move_it()
+    public async Task Update_without_a_change_still_sets_its_ttl()
     {
-        await Client.OverwriteAsync(_key, new Account { Owner = "Ann" }.Deposit(100));
+        await Client.OverwriteAsync(_key, 1);
 
-        await Client.TransactAsync([_key], (read, write) => write.Overwrite($"{_key}/owner", read.Get<Account>(_key).Value.Owner));
+        Assert.NotNull((await Client.UpdateAsync<int>(_key, old => old[0], TimeSpan.FromHours(1))).ExpiresAt);
+    }
 
-        await Assert.ThrowsAsync<NotSupportedException>(() => Client.TransactAsync([_key], (read, write) =>
+    [Fact]
+    public async Task Update_that_returns_null_creates_no_key()
+    {
+        Assert.False((await Client.UpdateAsync<string?>(_key, _ => null)).Exists);
+        Assert.False((await Client.MergeAsync<string?>(_key, _ => null, TimeSpan.FromHours(1))).Exists);
+        Assert.False((await Client.GetAsync<string>(_key, ReadConsistency.Strong)).Exists);
+    }
+
+    [Fact]
+    public async Task Computed_transaction_moves_a_value_with_its_unknown_members()
+    {
+        await Client.OverwriteAsync($"{_key}/old", new PhoneContact("Ann", "555"));
+
+        await Client.TransactAsync([$"{_key}/old"], (read, write) =>
         {
-            write.Create($"{_key}/moved", read.Get<Account>(_key).Value);
-            write.Delete(_key);
-        }));
-    }
+            write.Create(_key, read.Get<Contact>($"{_key}/old").Value);
+            write.Delete($"{_key}/old");
+        });
 
-    [Theory]
-    [MemberData(nameof(UpdateMethods))]
-    public async Task Update_that_drops_unknown_members_warns_once(string method)
-    {
-        for (var i = 0; i < 2; i++)
-        {
-            await Client.OverwriteAsync(_key, new PhoneContact("Ann", "555"));
-            await UpdateAsync<Contact>(method, old => old with { Name = "Anna" });
-        }
-
-        Assert.Matches("Contact.*'phone'.*JsonExtensionData", Assert.Single(_logger.Collector.GetSnapshot()).Message);
+        Assert.Equal(new PhoneContact("Ann", "555"), (await Client.GetAsync<PhoneContact>(_key)).Value);
     }
 
     [Fact]
-    public async Task Base_variable_that_hides_members_warns_once_for_each_type()
+    public async Task Put_keeps_the_expiry_and_does_not_bring_back_a_key_without_one()
+    {
+        var first = await Client.OverwriteAsync(_key, 1, TimeSpan.FromHours(1));
+
+        var clock = await Client.PutAsync(_key, 2, first.Clock!);
+        Assert.Equal(first.ExpiresAt, (await Client.GetAsync<int>(_key)).ExpiresAt);
+
+        await Client.DeleteAsync(_key);
+        await Assert.ThrowsAsync<DaprDynamoRequestException>(() => Client.PutAsync(_key, 3, clock));
+    }
+
+    [Fact]
+    public async Task Derived_value_is_stored_whole_or_refused()
     {
         Contact contact = new PhoneContact("Ann", "555");
-        var batch = new KeyBatch();
-        batch.Overwrite<List<Contact>>(_key, [contact, new MailContact("Bo", "bo@example.com"), new Contact("Cy")]);
 
         await Client.OverwriteAsync(_key, contact);
-        await Client.BatchAsync(batch);
+        await Assert.ThrowsAsync<NotSupportedException>(() => Client.OverwriteAsync<List<Contact>>(_key, [contact]));
 
-        Assert.Collection(
-            _logger.Collector.GetSnapshot(),
-            first => Assert.Matches("PhoneContact.*'Phone'", first.Message),
-            second => Assert.Matches("MailContact.*'Mail'", second.Message));
+        Assert.Equal(contact, (await Client.GetAsync<PhoneContact>(_key)).Value);
     }
 
     [Fact]
@@ -106,7 +102,6 @@ public sealed class ValueSafetyTests(RunningStore store) : IClassFixture<Running
 
         Assert.Equal(mention, (await Client.GetAsync<Note>(_key)).Value);
         Assert.Equal(mention, (await Client.GetAsync<Mention>(_key)).Value);
-        Assert.Empty(_logger.Collector.GetSnapshot());
     }
 
     [Fact]
@@ -190,8 +185,6 @@ public sealed class ValueSafetyTests(RunningStore store) : IClassFixture<Running
     private record Contact(string Name);
 
     private sealed record PhoneContact(string Name, string Phone) : Contact(Name);
-
-    private sealed record MailContact(string Name, string Mail) : Contact(Name);
 
     private sealed class Account
     {

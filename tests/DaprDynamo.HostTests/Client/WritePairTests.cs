@@ -30,7 +30,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
     {
         ["CreateAsync"] = static async c => (await c.Client.CreateAsync(c.Key, c.Value)).Created,
         ["PutAsync"] = static c => Done(c.Client.PutAsync(c.Key, c.Value, c.Clock)),
-        ["PutAsync, keeping the expiry"] = static c => Done(c.Client.PutAsync(c.Key, c.Value, c.Clock, ValueExpiry.Keep)),
+        ["PutAsync, removing the expiry"] = static c => Done(c.Client.PutAsync(c.Key, c.Value, c.Clock, ValueExpiry.Never)),
         ["DeleteAsync"] = static async c => await c.Client.DeleteAsync(c.Key),
 
         // Like other unconditional writes, two deletes of the same values may both report success.
@@ -114,9 +114,8 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
         {
             return await Writes[name](call);
         }
-        catch (Exception failure) when (failure is DaprDynamoException or ArgumentOutOfRangeException)
+        catch (DaprDynamoException)
         {
-            // The second is what reading the result of a rejected increment throws.
             call.HasSeenConflict = true;
             return "error";
         }
@@ -151,7 +150,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
     /// Like a create, a put with a clock checks for a value before it writes. If a delete comes in between, both have their effect, where
     /// an earlier delete would have failed the put.
     /// </summary>
-    private static bool IsPutAfterDelete(string first, string second, Outcome outcome) => first == "PutAsync, keeping the expiry"
+    private static bool IsPutAfterDelete(string first, string second, Outcome outcome) => first == "PutAsync"
         && second.Contains("delet", StringComparison.OrdinalIgnoreCase) && outcome is { Members: "[a, 1]", TtlHours: 1 };
 
     private async Task<Outcome> RunAsync(Start start, Func<Call, Call, Task<(object? First, object? Second)>> run)

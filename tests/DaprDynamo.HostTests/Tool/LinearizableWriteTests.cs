@@ -116,7 +116,7 @@ public sealed class LinearizableWriteTests(RequestViewTests.ThreeNodes nodes) : 
             // The key is not the anchor, so it stays locked from its intent until the commit.
             var transaction = new KeyTransaction();
             transaction.Check($"absent/{_key}", etag: null);
-            var update = transaction.Replace(_key, 1, etag);
+            var update = transaction.TryReplace(_key, 1, etag);
             var result = await _client.TransactAsync(transaction, CancellationToken.None);
             etag = result.Committed ? update.Result.ETag : null;
         }

@@ -3,6 +3,7 @@ using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Backups;
+using DaprDynamo.TestKit.Fakes;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 
@@ -212,9 +213,9 @@ public sealed class TransferFaultTests
             _store.Pages.Enqueue(() => Page($"k{number}", number < 20 ? "next" : null, coverage: null));
         }
 
-        var entries = await new EntrySource(_store, options).ReadAsync().ToListAsync();
+        var entries = await new EntrySource(_store.Client, options).ReadAsync().ToListAsync();
         var afterReading = _clock.Skipped;
-        await new EntryWriter(_store, new WriteOptions { Time = _clock, MaxKeysPerSecond = 5 }).WriteAsync(entries.ToAsyncEnumerable());
+        await new EntryWriter(_store.Client, new WriteOptions { Time = _clock, MaxKeysPerSecond = 5 }).WriteAsync(entries.ToAsyncEnumerable());
 
         Assert.Equal((21, 2, 6), (_store.Values.Count, afterReading.TotalSeconds, _clock.Skipped.TotalSeconds));
     }
@@ -242,13 +243,15 @@ public sealed class TransferFaultTests
     private static async Task<List<string>> ReadKeysAsync(EntrySource source) =>
         await source.ReadAsync().Select(entry => entry.Key).ToListAsync();
 
-    private EntrySource Source(ReadScope scope) => new(_store, new SourceOptions { Scope = scope, Time = _clock });
+    private EntrySource Source(ReadScope scope) => new(_store.Client, new SourceOptions { Scope = scope, Time = _clock });
 
-    private EntryWriter Writer() => new(_store, new WriteOptions { Time = _clock });
+    private EntryWriter Writer() => new(_store.Client, new WriteOptions { Time = _clock });
 
-    private sealed class FakeStore : IDaprDynamoClient
+    private sealed class FakeStore
     {
         private DaprDynamoException? _batchFailure;
+
+        internal IDaprDynamoClient Client => PartialMock.Of<IDaprDynamoClient>(this);
 
         internal Queue<Func<KeyEntryPage<RawJson>>> Pages { get; } = new();
 
@@ -279,7 +282,7 @@ public sealed class TransferFaultTests
             }
 
             _batchFailure = FailureOfBatch(BatchCount);
-            await batch.ExecuteIndividuallyAsync(this, cancellationToken);
+            await batch.ExecuteIndividuallyAsync(Client, cancellationToken);
             if (_batchFailure is not null)
             {
                 throw _batchFailure;
@@ -294,7 +297,7 @@ public sealed class TransferFaultTests
         }
 
         public Task<CreateResult<T>> TryCreateAsync<T>(
-            string key, T value, ValueExpiry expiry, int? quorum, CancellationToken cancellationToken)
+            string key, T value, ValueExpiry? ttl, int? quorum, CancellationToken cancellationToken)
         {
             if (_batchFailure is { Outcome: OperationOutcome.NotApplied })
             {

@@ -98,7 +98,7 @@ public sealed class AbandonedWritesTests : IDisposable
         batch.Delete("b");
         var sending = _client.BatchAsync(batch);
         _nodes.Received[0].Succeed($$"""{"results":[{"status":504,"type":"{{ProblemTypes.QuorumNotReached}}"},{"status":200}]}""");
-        await sending;
+        await Assert.ThrowsAsync<DaprDynamoException>(() => sending);
 
         _ = _client.OverwriteAsync("a", 1);
         _ = _client.OverwriteAsync("b", 1);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Client;
 using DaprDynamo.TestKit.Fakes;
@@ -22,8 +23,6 @@ public sealed class ArgumentTests
         ["value"] = 1,
         ["patch"] = new KeyPatch(),
         ["siblings"] = new SiblingValue<int>[] { new(1) },
-        ["ttl"] = TimeSpan.FromMinutes(1),
-        ["expiry"] = ValueExpiry.Never,
         ["consistency"] = ReadConsistency.Strong,
         ["resolve"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
         ["merge"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
@@ -61,7 +60,11 @@ public sealed class ArgumentTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public Task TTL_out_of_range_is_rejected(long ticks) => AssertRejectedAsync("ttl", TimeSpan.FromTicks(ticks), "TTL must be");
+    public async Task TTL_out_of_range_is_rejected(long ticks)
+    {
+        await AssertRejectedAsync("ttl", TimeSpan.FromTicks(ticks), "TTL must be");
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("ttl", () => _client.OverwriteAsync("a", 1, TimeSpan.FromTicks(ticks)));
+    }
 
     [Theory]
     [InlineData("a\nb")]
@@ -94,6 +97,10 @@ public sealed class ArgumentTests
         await AssertRejectedAsync("options", new ListOptions { After = "a\uD800" }, "unpaired surrogate");
     }
 
+    private static object? ValidArgumentOf(ParameterInfo parameter) => parameter.ParameterType == typeof(TimeSpan)
+        ? TimeSpan.FromMinutes(1)
+        : ValidArguments.GetValueOrDefault(parameter.Name!, parameter.DefaultValue);
+
     private async Task AssertRejectedAsync(string parameterName, object? argument, string cause)
     {
         var methods = typeof(IDaprDynamoClient).GetMethods().Concat(typeof(KeyBatch).GetMethods())
@@ -104,8 +111,8 @@ public sealed class ArgumentTests
         Assert.NotEmpty(methods);
         await Assert.AllAsync(methods, async method =>
         {
-            var arguments = method.GetParameters().Select(parameter =>
-                parameter.Name == parameterName ? argument : ValidArguments.GetValueOrDefault(parameter.Name!, parameter.DefaultValue));
+            var arguments = method.GetParameters()
+                .Select(parameter => parameter.Name == parameterName ? argument : ValidArgumentOf(parameter));
 
             var failure = await Assert.ThrowsAnyAsync<ArgumentException>(() => ClientCalls.InvokeAsync(_client, method, [.. arguments]));
 

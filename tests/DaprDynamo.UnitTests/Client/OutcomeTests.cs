@@ -143,8 +143,11 @@ public sealed class OutcomeTests
         var write = batch.TryCreate("cart", 1);
         var read = batch.Get<int>("other");
 
-        await (failsOver ? Client(nodes) : Client(_ => Respond())).BatchAsync(batch);
+        var client = failsOver ? Client(nodes) : Client(_ => Respond());
 
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => client.BatchAsync(batch));
+
+        Assert.Equal(OperationOutcome.Unknown, failure.Outcome);
         Assert.Equal((OperationOutcome.Unknown, OperationOutcome.NotApplied), (write.Failure!.Outcome, read.Failure!.Outcome));
     }
 

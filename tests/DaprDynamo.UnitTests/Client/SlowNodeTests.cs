@@ -90,8 +90,8 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
             {
                 using var caller = new CancellationTokenSource();
                 Task call = method == "GET"
-                    ? _client.GetAsync<int>("cart", null, caller.Token)
-                    : _client.CreateAsync("cart", 1, null, caller.Token);
+                    ? _client.GetAsync<int>("cart", cancellationToken: caller.Token)
+                    : _client.CreateAsync("cart", 1, cancellationToken: caller.Token);
                 await caller.CancelAsync();
                 await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _time.Advance(Step);
@@ -111,7 +111,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
             caller.Cancel();
             throw new OperationCanceledException(caller.Token);
         };
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _client.GetAsync<int>("cart", null, caller.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _client.GetAsync<int>("cart", cancellationToken: caller.Token));
         _nodes.Responses.Clear();
 
         await _client.GetAsync<int>("cart");
@@ -124,7 +124,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     {
         _nodes.Frozen["n2"] = true;
         using var caller = new CancellationTokenSource();
-        var write = _client.CreateAsync("cart", 1, null, caller.Token);
+        var write = _client.CreateAsync("cart", 1, cancellationToken: caller.Token);
         var probes = _nodes.DiscoveryRequests.Count(node => node == "n2");
 
         await Poll.UntilAsync(

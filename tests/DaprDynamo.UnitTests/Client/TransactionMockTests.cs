@@ -13,9 +13,9 @@ public sealed class TransactionMockTests
         transaction.Get<int>("a");
         transaction.Check("b", etag: null);
         transaction.Create("c", 1, hour);
-        transaction.Replace("d", "two", "\"v1\"");
+        transaction.TryReplace("d", "two", "\"v1\"");
         transaction.Overwrite("e", 3);
-        transaction.Delete("f", "*");
+        transaction.TryDelete("f", "*");
 
         Assert.Equal(
             [
@@ -49,7 +49,7 @@ public sealed class TransactionMockTests
         var read = new KeySnapshot().With("a", 15);
         var transaction = new KeyTransaction();
         var get = transaction.Get<int>("a");
-        var write = transaction.Replace("a", 5, read.Get<int>("a").ETag!);
+        var write = transaction.TryReplace("a", 5, read.Get<int>("a").ETag!);
 
         Assert.Throws<ArgumentException>(() => transaction.SetResults());
         transaction.SetResults(read);

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Linq.Expressions;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Client;
@@ -31,7 +33,6 @@ public sealed partial class TypedPatchTests
         Assert.Equal("/unreadCount", PathOf(x => x.UnreadCount, json));
         Assert.Equal("/a~1b~0", PathOf(x => x.Renamed, json));
         Assert.Equal("/notes/2/to", PathOf(x => x.Notes[2].To, json));
-        Assert.Equal("/notes/0/text", PathOf(x => ((Mention)x.Notes[0]).Text, json));
         Assert.Equal("/sizes/1/width", PathOf(x => x.Sizes[1]!.Value.Width, json));
         Assert.Equal("/byName/Ann~1Bo", PathOf(x => x.ByName["Ann/Bo"], json));
         Assert.Equal("/byState/Closed", PathOf(x => x.ByState[State.Closed], json));
@@ -96,6 +97,7 @@ public sealed partial class TypedPatchTests
         Assert.Throws<ArgumentException>("path", () => new KeyPatch<Inbox>().Remove(x => x.Notes.Last()));
         Assert.Throws<ArgumentException>("path", () => new KeyPatch<Inbox>().Remove(x => x.Notes[x.UnreadCount]));
         Assert.Throws<ArgumentException>("path", () => new KeyPatch<Inbox>().Remove(_ => other.UnreadCount));
+        Assert.Throws<ArgumentException>("path", () => new KeyPatch<Inbox>().Remove(x => ((Mention)x.Notes[0]).Text));
     }
 
     [Theory]
@@ -172,36 +174,58 @@ public sealed partial class TypedPatchTests
     [Fact]
     public void Copy_and_move_between_members_of_different_types_are_rejected()
     {
-        Assert.Throws<ArgumentException>("from", () => new KeyPatch<Page>().Copy(x => x.SizeBytes, x => x.Views).ToJson());
-        Assert.Throws<ArgumentException>("from", () => new KeyPatch<Page>().Move(x => x.PeakViews, x => x.Views).ToJson());
+        Assert.Throws<ArgumentException>(() => new KeyPatch<Page>().Copy(x => x.SizeBytes, x => x.Views).ToJson());
+        Assert.Throws<ArgumentException>(() => new KeyPatch<Page>().Move(x => x.PeakViews, x => x.Views).ToJson());
         Assert.Equal(
             new KeyPatch().Copy("/views", "/peakViews").ToJson(), new KeyPatch<Page>().Copy(x => x.Views, x => x.PeakViews).ToJson());
     }
 
     [Theory]
     [MemberData(nameof(UsesContext))]
-    public void Write_to_a_member_that_is_not_read_back_is_rejected(bool usesContext)
+    public void Path_to_a_member_that_is_not_read_back_is_rejected(bool usesContext)
     {
         var json = OptionsOf(usesContext);
-        var allowed = new KeyPatch<Inbox>().Test(x => x.Total, 1).Copy(x => x.Total, x => x.UnreadCount).Remove(x => x.Total)
+        var allowed = new KeyPatch<Inbox>()
             .Append(x => x.Populated, 1).Replace(x => x.Notes[0].To, "bo").Increment(x => x.Sizes[0]!.Value.Width);
 
         Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Increment(x => x.Total).ToJson(json));
         Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Replace(x => x.Total, 1).ToJson(json));
         Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Copy(x => x.UnreadCount, x => x.Total).ToJson(json));
         Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Replace(x => x.Largest.Width, 1).ToJson(json));
-        Assert.Equal(6, JsonElement.Parse(allowed.ToJson(json)).GetArrayLength());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Test(x => x.Total, 1).ToJson(json));
+        Assert.Equal(3, JsonElement.Parse(allowed.ToJson(json)).GetArrayLength());
+    }
+
+    [Fact]
+    public void Member_is_removed_only_if_it_is_then_read_as_empty()
+    {
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Page>().Remove(x => x.Title).ToJson());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Page>().Remove(x => x.Credits).ToJson());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Page>().Move(x => x.Credits, x => x.Views).ToJson());
+        Assert.Equal(new KeyPatch().Remove("/peakViews").ToJson(), new KeyPatch<Page>().Remove(x => x.PeakViews).ToJson());
+    }
+
+    [Fact]
+    public void Patch_whose_stored_form_would_give_another_effect_is_rejected()
+    {
+        var preserving = new JsonSerializerOptions { ReferenceHandler = ReferenceHandler.Preserve };
+
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Page>().Replace(x => x.Views, 1).ToJson(preserving));
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<PagesByViews>().Increment(x => x[1].Views).ToJson());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Stack<int>>().Append(x => x, 1).ToJson());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Inbox>().Increment(x => x.Id).ToJson());
+        Assert.Throws<NotSupportedException>(() => new KeyPatch<Page>().Increment(x => x.Title).ToJson());
     }
 
     private static KeyRequest Request(KeyPatch patch, bool creates) =>
-        KeyRequest.Patch("key", patch, new() { CreateIfMissing = creates }, new(JsonSerializerOptions.Web, Log: null));
+        KeyRequest.Patch("key", patch, new() { CreateIfMissing = creates }, ValueJson.For(JsonSerializerOptions.Web));
 
     // The context is the only resolver, as with native AOT.
     private static JsonSerializerOptions? OptionsOf(bool usesContext) =>
         usesContext ? new(JsonSerializerDefaults.Web) { TypeInfoResolver = InboxJson.Default } : null;
 
-    private static string? PathOf(Expression<Func<Inbox, object?>> path, JsonSerializerOptions? json) =>
-        JsonElement.Parse(new KeyPatch<Inbox>().Remove(path).ToJson(json))[0].GetProperty("path").GetString();
+    private static string PathOf(Expression<Func<Inbox, object?>> path, JsonSerializerOptions? json) =>
+        new MemberPath(path).Resolve(ValueJson.For(json ?? ApiJson.Options)).Pointer;
 
     [JsonSerializable(typeof(Inbox))]
     private sealed partial class InboxJson : JsonSerializerContext;
@@ -222,6 +246,13 @@ public sealed partial class TypedPatchTests
         public int? PeakViews { get; set; }
 
         public long SizeBytes { get; set; }
+
+        public int Credits { get; set; } = 100;
+    }
+
+    private sealed class PagesByViews : KeyedCollection<int, Page>
+    {
+        protected override int GetKeyForItem(Page item) => item.Views;
     }
 
     private sealed class Inbox

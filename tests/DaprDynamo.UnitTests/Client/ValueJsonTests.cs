@@ -1,7 +1,6 @@
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
@@ -18,103 +17,54 @@ public sealed partial class ValueJsonTests
 
     private interface IEvent;
 
-    [Fact]
-    public void Options_of_a_context_read_what_the_defaults_wrote_and_keep_their_own_names()
-    {
-        var read = Read<Order>(Write(new Order("Ann", 17), Defaults), Generated.Default.Options);
-
-        Assert.Equal(new Order("Ann", 17), read);
-        Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(read, Generated.Default.Options));
-    }
+    public static TheoryData<bool> UsesContext => [false, true];
 
     [Fact]
     public void Added_contexts_keep_the_defaults_and_each_other()
     {
-        var options = new DaprDynamoClientOptions { Json = new(Defaults) { TypeInfoResolver = SerializingOnly.Default } };
+        var options = new DaprDynamoClientOptions { Json = new(Defaults) { TypeInfoResolver = Other.Default } };
         var added = new DaprDynamoClientOptions();
 
         options.AddJsonContext(Generated.Default);
         added.AddJsonContext(Generated.Default);
 
-        Assert.Equal([Generated.Default, SerializingOnly.Default], options.Json!.TypeInfoResolverChain);
+        Assert.Equal([Generated.Default, Other.Default], options.Json!.TypeInfoResolverChain);
         Assert.Same(Generated.Default, added.Json!.GetTypeInfo(typeof(Order)).OriginatingResolver);
         Assert.Equal("""{"customer":"Анна","total":17}""", Write(new Order("Анна", 17), added.Json));
         Assert.Equal(17, Read<Order>("""{"total":"17"}""", added.Json).Total);
     }
 
-    [Fact]
-    public void Names_are_matched_at_any_depth_although_dictionary_keys_differ_only_in_case()
+    [Theory]
+    [MemberData(nameof(UsesContext))]
+    public void Fields_private_setters_and_get_only_properties_are_read_back(bool usesContext)
     {
-        var read = Read<Box<Dictionary<string, Order>>>("""{"content":{"a":{"total":1},"A":{"total":2}}}""", CaseSensitive);
+        var json = usesContext ? Generated.Default.Options : Defaults;
 
-        Assert.Equal([("a", 1), ("A", 2)], read.Content.Select(pair => (pair.Key, pair.Value.Total)));
+        var account = RoundTrip(new Account { Limit = 7, Roles = { "admin" } }.Deposit(100), json);
+
+        Assert.Equal((7, 100, "admin"), (account.Limit, account.Balance, Assert.Single(account.Roles)));
+        Assert.Equal(Vector2.One, RoundTrip(new Box<Vector2>(Vector2.One), json).Content);
     }
 
     [Fact]
-    public void Names_are_matched_although_a_dictionary_or_node_has_both_spellings_of_one()
-    {
-        const string Stored = """{"content":{"content":1,"Content":2}}""";
-
-        Assert.Equal(2, Read<Box<Dictionary<string, int>>>(Stored, CaseSensitive).Content.Count);
-        Assert.Equal(2, Read<Box<JsonObject>>(Stored, CaseSensitive).Content.Count);
-        Assert.Null(Read<Box<JsonObject>>("""{"content":{"a":1}}""", CaseSensitive).Content["A"]);
-    }
+    public void Value_is_stored_as_its_runtime_type() =>
+        Assert.Equal(new Order("Ann", 17), Read<Order>(Write<IEvent>(new Order("Ann", 17), Defaults), Defaults));
 
     [Fact]
-    public void Names_are_matched_in_what_a_converter_passes_to_the_serializer()
+    public void Derived_value_with_extension_data_has_one_discriminator_after_a_round_trip()
     {
-        Assert.Equal(17, Read<Converted<Order>>("""{"total":17}""", new() { Converters = { new Unwrapping<Order>() } }).Inner.Total);
-        Assert.Equal(2, Read<Converted<Twins>>("""{"ID":2}""", new() { Converters = { new Unwrapping<Twins>() } }).Inner.Other);
-    }
+        var stored = Write(new Mention("ann"), Defaults);
 
-    [Fact]
-    public void Name_that_fits_only_the_extension_data_stays_there()
-    {
-        Assert.Equal(7, Read<Extensible>("""{"id":7}""", CaseSensitive).Id);
-        Assert.Equal(["id"], Read<Extensible>("""{"id":"legacy"}""", CaseSensitive).Rest!.Keys);
-    }
-
-    [Fact]
-    public void Added_context_can_include_fields()
-    {
-        var options = new DaprDynamoClientOptions();
-
-        options.AddJsonContext(WithFields.Default);
-
-        Assert.Equal(Vector2.One, RoundTrip(Vector2.One, options.Json!));
-    }
-
-    [Fact]
-    public void Two_spellings_of_a_name_are_matched_exactly()
-    {
-        Assert.Equal(new Twins(1, 2), Read<Twins>("""{"Id":1,"ID":2}""", CaseSensitive));
-        Assert.Equal(2, Read<Box<JsonObject>>("""{"Content":{"a":1,"A":2}}""", CaseSensitive).Content.Count);
-        Assert.Null(Read<JsonObject>("""{"a":1}""", CaseSensitive)["A"]);
+        Assert.Equal("""{"$type":7,"to":"ann"}""", stored);
+        Assert.Equal(stored, Write(Read<Mention>(stored, Defaults), Defaults));
+        Assert.IsType<Mention>(Read<Note>(stored, Defaults));
     }
 
     [Theory]
-    [InlineData("""{"Total":1,"total":2}""")]
-    [InlineData("""{"total":1,"other":{"a":{}},"TOTAL":2}""")]
-    [InlineData("""{"total":1,"\u0054otal":2}""")]
-    public void Property_in_two_spellings_is_rejected_at_any_depth(string order)
-    {
-        var many = string.Join(',', Enumerable.Range(0, 300).Select(static number => $"\"n{number}\":1"));
-        var nested = $$$"""{ {{{many}}},"content":{"a":[{{{order}}}]}}""";
-
-        Assert.Throws<JsonException>(() => Read<Order>(order, Defaults));
-        Assert.Throws<JsonException>(() => Read<Order>(order, CaseSensitive));
-        Assert.Throws<JsonException>(() => Read<Order>(order, Generated.Default.Options));
-        Assert.Throws<JsonException>(() => Read<Box<Dictionary<string, Order[]>>>(nested, Defaults));
-    }
-
-    [Fact]
-    public void Two_spellings_that_no_property_reads_are_accepted()
-    {
-        Assert.Equal(1, Read<Order>("""{"total":1,"a":1,"A":2}""", Defaults).Total);
-        Assert.Equal(2, Read<Box<Dictionary<string, int>>>("""{"content":{"a":1,"A":2}}""", Defaults).Content.Count);
-        Assert.Equal(2, Read<JsonElement>("""{"a":1,"A":2}""", Defaults).GetPropertyCount());
-        Assert.Equal(["id"], Read<Extensible>("""{"Id":1,"id":"legacy"}""", CaseSensitive).Rest!.Keys);
-    }
+    [InlineData("""{"to":"ann","$type":7}""")]
+    [InlineData("""{"to":"ann"}""")]
+    public void Derived_value_that_an_earlier_release_stored_gets_no_second_discriminator(string stored) =>
+        Assert.Equal(2, JsonElement.Parse(Write(Read<Mention>(stored, Defaults), Defaults)).GetPropertyCount());
 
     [Fact]
     public void Tuples_are_stored_whole_at_any_depth()
@@ -130,12 +80,7 @@ public sealed partial class ValueJsonTests
     [Fact]
     public void Value_that_would_lose_its_data_is_rejected_with_its_type()
     {
-        AssertRejected(Vector2.One, typeof(Vector2), Defaults);
-        AssertRejected(new Box<Vector2[]>([Vector2.One]), typeof(Vector2), Defaults);
-        AssertRejected(new Box<object>(Vector2.One), typeof(Vector2), Defaults);
-        AssertRejected(new Box<Vector2>(Vector2.One), typeof(Vector2), Generated.Default.Options);
-        AssertRejected(Quaternion.Identity, typeof(Quaternion), Defaults);
-        AssertRejected(new FieldAndIgnored { Total = 1 }, typeof(FieldAndIgnored), Defaults);
+        AssertRejected(new Cart(), typeof(Cart), Defaults);
         AssertRejected(new Box<BigInteger>(17), typeof(BigInteger), Defaults);
         AssertRejected<List<IEvent>>([new Order("Ann", 17)], typeof(Order), Defaults);
 
@@ -151,9 +96,6 @@ public sealed partial class ValueJsonTests
         Assert.Equal("{}", Write(new Ignored(1), Defaults));
         Assert.Equal("[{}]", Write<List<IEvent>>([new Marker()], Defaults));
         Assert.Equal("""{"content":null}""", Write(new Box<Vector2?>(null), Defaults));
-        Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(new Order("Ann", 17), SerializingOnly.Default.Options));
-        Assert.Equal("{}", Write(new Empty(), SerializingOnly.Default.Options));
-        Assert.Equal("{}", Write(new Transient(), Defaults));
         Assert.Equal([1], RoundTrip(new Immutable([1]), Defaults).Items);
         Assert.Equal([1], RoundTrip(new Immutable([1]), Generated.Default.Options).Items);
         Assert.Equal("Paid", RoundTrip<Status>(new Paid(), Defaults).ToString());
@@ -161,25 +103,8 @@ public sealed partial class ValueJsonTests
     }
 
     [Fact]
-    public void Fields_that_other_options_have_stored_are_not_read_as_empty()
-    {
-        var stored = Write(Vector2.One, new(Defaults) { IncludeFields = true });
-
-        Assert.Throws<JsonException>(() => Read<Vector2>(stored, Defaults));
-    }
-
-    [Fact]
-    public void Type_that_would_be_read_as_empty_is_rejected_unless_it_is_populated()
-    {
-        var cart = new Cart { Items = { "tea" } };
-        var populating = new JsonSerializerOptions(Defaults) { PreferredObjectCreationHandling = JsonObjectCreationHandling.Populate };
-
-        Assert.Throws<NotSupportedException>(() => RoundTrip(cart, Defaults));
-        Assert.Throws<NotSupportedException>(() => RoundTrip(new Tally().Increment(), Defaults));
-        Assert.Throws<NotSupportedException>(() => RoundTrip(Complex.One, Defaults));
-        Assert.Equal(KeyValuePair.Create(1, 2), RoundTrip(KeyValuePair.Create(1, 2), Defaults));
-        Assert.Equal(["tea"], RoundTrip(cart, populating).Items);
-    }
+    public void Type_that_would_be_read_as_empty_is_rejected() =>
+        Assert.Throws<NotSupportedException>(() => Read<Cart>("""{"items":["tea"]}""", Defaults));
 
     [Fact]
     public void Error_in_reading_keeps_its_type_and_names_the_key_and_the_type()
@@ -192,10 +117,10 @@ public sealed partial class ValueJsonTests
         Assert.Matches("orders/17.*IEvent", unsupported.Message);
     }
 
-    private static string Write<T>(T value, JsonSerializerOptions json) => ValueJson.Serialize(value, json).ToString();
+    private static string Write<T>(T value, JsonSerializerOptions json) => ValueJson.For(json).Serialize(value).ToString();
 
     private static T Read<T>(string stored, JsonSerializerOptions json) =>
-        ValueJson.Deserialize<T>("orders/17", new(Encoding.UTF8.GetBytes(stored)), json);
+        ValueJson.For(json).Deserialize<T>("orders/17", new(Encoding.UTF8.GetBytes(stored)));
 
     private static T RoundTrip<T>(T value, JsonSerializerOptions json) => Read<T>(Write(value, json), json);
 
@@ -207,72 +132,49 @@ public sealed partial class ValueJsonTests
 
     private sealed record Ignored([property: JsonIgnore] int Transient);
 
-    private readonly record struct Twins(int Id, [property: JsonPropertyName("ID")] int Other);
+    [JsonDerivedType(typeof(Mention), 7)]
+    private abstract record Note(string To);
 
-    [JsonSerializable(typeof(Order))]
-    [JsonSerializable(typeof(Box<Vector2>))]
-    [JsonSerializable(typeof(Immutable))]
-    private sealed partial class Generated : JsonSerializerContext;
-
-    [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
-    [JsonSerializable(typeof(Order))]
-    [JsonSerializable(typeof(Empty))]
-    private sealed partial class SerializingOnly : JsonSerializerContext;
-
-    [JsonSourceGenerationOptions(IncludeFields = true)]
-    [JsonSerializable(typeof(Vector2))]
-    private sealed partial class WithFields : JsonSerializerContext;
-
-    private sealed record Empty;
-
-    private sealed class Cart
-    {
-        public List<string> Items { get; } = [];
-    }
-
-    private sealed class Immutable(int[] items)
-    {
-        public int[] Items { get; } = items;
-    }
-
-    private sealed class Tally
-    {
-        public int Count { get; private set; }
-
-        public Tally Increment() => new() { Count = Count + 1 };
-    }
-
-    private sealed record Converted<T>(T Inner);
-
-    private sealed class Unwrapping<T> : JsonConverter<Converted<T>>
-    {
-        public override Converted<T> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            new(JsonSerializer.Deserialize<T>(ref reader, options)!);
-
-        public override void Write(Utf8JsonWriter writer, Converted<T> value, JsonSerializerOptions options) =>
-            JsonSerializer.Serialize(writer, value.Inner, options);
-    }
-
-    private sealed record Extensible(int Id)
+    private sealed record Mention(string To) : Note(To)
     {
         [JsonExtensionData]
         public Dictionary<string, JsonElement>? Rest { get; init; }
     }
 
-    private struct FieldAndIgnored
-    {
-        public int Total;
+    [JsonSerializable(typeof(Order))]
+    [JsonSerializable(typeof(Box<Vector2>))]
+    [JsonSerializable(typeof(Immutable))]
+    [JsonSerializable(typeof(Account))]
+    private sealed partial class Generated : JsonSerializerContext;
 
-        [JsonIgnore]
-        public readonly bool IsEmpty => Total == 0;
+    [JsonSerializable(typeof(Order))]
+    private sealed partial class Other : JsonSerializerContext;
+
+    private sealed class Account
+    {
+        public int Limit;
+
+        public decimal Balance { get; private set; }
+
+        public List<string> Roles { get; } = [];
+
+        public Account Deposit(decimal amount)
+        {
+            Balance += amount;
+            return this;
+        }
     }
 
-    private sealed class Transient
+    private sealed class Cart
     {
-        internal Action? OnChanged { get; init; }
+        private readonly List<string> _items = [];
 
-        [JsonIgnore]
-        internal int Cached { get; init; }
+        public IReadOnlyList<string> Items => _items;
+    }
+
+    private sealed class Immutable(int[] items)
+    {
+        public int[] Items { get; } = items;
     }
 
     [JsonDerivedType(typeof(Paid), "paid")]

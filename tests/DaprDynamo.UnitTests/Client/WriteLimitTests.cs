@@ -131,7 +131,7 @@ public sealed class WriteLimitTests : IDisposable
 
     private Task<KeyResponse> WriteAsync(int? deadlineMs = null)
     {
-        var write = KeyRequest.Overwrite("key", ValueJson.Serialize(1, ApiJson.Options), quorum: null, ValueExpiry.Never);
+        var write = KeyRequest.Overwrite("key", ValueJson.For(ApiJson.Options).Serialize(1), quorum: null, ValueExpiry.Never);
         var deadline = deadlineMs is { } ms ? _time.GetUtcNow().AddMilliseconds(ms) : (DateTimeOffset?)null;
         return _client.KeyConnection.SendIdempotentAsync(write with { Deadline = deadline }, CancellationToken.None);
     }

@@ -19,7 +19,8 @@ public partial class WireRequestTests
         ["strong get"] = (
             client => client.GetAsync<int>("k", ReadConsistency.Strong), WireRequest.ForKey("GET", "k", query: "?consistency=strong")),
         ["create"] = (client => client.CreateAsync("k", 1), WireRequest.ForKey("POST", "k", Body)),
-        ["put"] = (client => client.PutAsync("k", 1, "c"), WireRequest.ForKey("PUT", "k", """{"value":1,"clock":"c"}""")),
+        ["put"] = (
+            client => client.PutAsync("k", 1, "c"), WireRequest.ForKey("PUT", "k", """{"value":1,"clock":"c"}""", query: "?ttl=keep")),
         ["delete"] = (client => client.DeleteAsync("k"), WireRequest.ForKey("DELETE", "k")),
         ["overwrite"] = (client => client.OverwriteAsync("k", 1), WireRequest.ForKey("PUT", "k", Body, query: "?overwrite=true")),
         ["conditional create"] = (client => client.TryCreateAsync("k", 1), WireRequest.ForKey("POST", "k", Body, "If-None-Match: *")),
@@ -29,7 +30,7 @@ public partial class WireRequestTests
             client => SendBatchAsync(client, batch => batch.Get<int>("k")), WireRequest.ForBatch("""{"operations":[{"get":"k"}]}""")),
         ["batch of puts"] = (
             client => SendBatchAsync(client, batch => batch.Put("k", 1, "c")),
-            WireRequest.ForBatch("""{"operations":[{"put":"k","value":1,"clock":"c"}]}""")),
+            WireRequest.ForBatch("""{"operations":[{"put":"k","value":1,"clock":"c","ttl":"keep"}]}""")),
         ["list"] = (client => client.ListAsync("k").FirstAsync().AsTask(), WireRequest.ForList("?prefix=k")),
         ["watch"] = (client => client.WatchAsync("k").FirstAsync().AsTask(), WireRequest.ForWatch("k")),
     };

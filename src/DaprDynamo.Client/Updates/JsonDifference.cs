@@ -1,0 +1,158 @@
+using System.Buffers;
+using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Updates;
+
+/// <summary>Applies the difference between two serializations of a value to its stored JSON, whose other parts keep their text.</summary>
+/// <param name="key">The key, for error messages.</param>
+/// <param name="ignoresCase">Whether the serializer reads a member whose stored name has another case.</param>
+internal sealed class JsonDifference(string key, bool ignoresCase)
+{
+    /// <exception cref="NotSupportedException">It is ambiguous which stored part a change refers to.</exception>
+    internal RawJson Apply(RawJson stored, RawJson before, RawJson after) => stored == before
+        ? after
+        : Write(writer => WriteChanged(writer, "", JsonParts.Parse(stored), JsonParts.Parse(before), JsonParts.Parse(after)));
+
+    /// <summary>Unites two siblings that were changed into the same value, and so differ only in what the type does not know.</summary>
+    /// <exception cref="NotSupportedException">They have different values for such a member.</exception>
+    internal RawJson Unite(RawJson first, RawJson second) =>
+        first == second ? first : Write(writer => WriteUnion(writer, "", JsonParts.Parse(first), JsonParts.Parse(second)));
+
+    internal NotSupportedException CreateException(string path, string reason) =>
+        new($"The key '{key}' was not updated, because that would lose data at '{path}': {reason}.");
+
+    private static RawJson Write(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, new() { Encoder = ApiJson.Encoder });
+        write(writer);
+        writer.Flush();
+        return new(buffer.WrittenMemory);
+    }
+
+    private static void Copy(Utf8JsonWriter writer, JsonElement json) =>
+        writer.WriteRawValue(JsonParts.TextOf(json), skipInputValidation: true);
+
+    private static void Copy(Utf8JsonWriter writer, IEnumerable<KeyValuePair<string, JsonElement>> members)
+    {
+        foreach (var (name, value) in members)
+        {
+            writer.WritePropertyName(name);
+            Copy(writer, value);
+        }
+    }
+
+    private void WriteChanged(Utf8JsonWriter writer, string path, JsonElement stored, JsonElement before, JsonElement after)
+    {
+        switch (stored.ValueKind, before.ValueKind, after.ValueKind)
+        {
+            case var _ when JsonParts.AreEqual(before, after):
+                Copy(writer, stored);
+                break;
+            case (JsonValueKind.Object, JsonValueKind.Object, JsonValueKind.Object):
+                WriteChangedObject(writer, path, stored, before, after);
+                break;
+            case (JsonValueKind.Array, JsonValueKind.Array, JsonValueKind.Array) when ListMatch.HasUnreadData(stored, before):
+                WriteChangedList(writer, path, [.. stored.EnumerateArray()], [.. before.EnumerateArray()], [.. after.EnumerateArray()]);
+                break;
+            default:
+                Copy(writer, after);
+                break;
+        }
+    }
+
+    private void WriteChangedObject(Utf8JsonWriter writer, string path, JsonElement stored, JsonElement oldValue, JsonElement newValue)
+    {
+        var (before, after) = (JsonParts.Of(oldValue), JsonParts.Of(newValue));
+        var known = before.Keys.Concat(after.Keys).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var members = stored.EnumerateObject().Select(member => (Stored: member, Name: KnownNameOf(member.Name))).ToList();
+        var spellings = members.ToLookup(static member => member.Name, StringComparer.Ordinal);
+        var added = after.Where(member => !spellings.Contains(member.Key) && IsChanged(member.Key))
+            .ToLookup(static member => member.Key.StartsWith('$'));
+
+        // The serializer expects its metadata, such as a type discriminator, before the other members.
+        writer.WriteStartObject();
+        Copy(writer, added[true]);
+        foreach (var (member, name) in members)
+        {
+            var isAmbiguous = spellings[name].Count() > 1 || (!ignoresCase && !member.NameEquals(name));
+            if (isAmbiguous && IsChanged(name))
+            {
+                throw CreateException($"{path}/{name}", "it is stored in another spelling too. Remove that one with a patch");
+            }
+
+            var isRemoved = before.ContainsKey(name) && !after.ContainsKey(name);
+            if (!isRemoved)
+            {
+                writer.WritePropertyName(member.Name);
+                WriteChanged(writer, $"{path}/{name}", member.Value, before.GetValueOrDefault(name), after.GetValueOrDefault(name));
+            }
+        }
+
+        Copy(writer, added[false]);
+        writer.WriteEndObject();
+
+        bool IsChanged(string name) => !JsonParts.AreEqual(before.GetValueOrDefault(name), after.GetValueOrDefault(name));
+
+        string KnownNameOf(string name) =>
+            !before.ContainsKey(name) && !after.ContainsKey(name) && known.TryGetValue(name, out var inOtherCase) ? inOtherCase : name;
+    }
+
+    private void WriteChangedList(Utf8JsonWriter writer, string path, JsonElement[] stored, JsonElement[] before, JsonElement[] after)
+    {
+        var origins = ListMatch.FindOrigins(stored, before, after) ?? throw CreateException(
+            path,
+            "the list has data that the type does not read, and its changed elements cannot be matched with the stored ones. Change "
+            + "one kind of thing at a time, keep each element's first member, or add a [JsonExtensionData] property");
+        writer.WriteStartArray();
+        foreach (var (element, origin) in after.Zip(origins))
+        {
+            if (origin is { } index)
+            {
+                WriteChanged(writer, $"{path}/{index}", stored[index], before[index], element);
+            }
+            else
+            {
+                Copy(writer, element);
+            }
+        }
+
+        writer.WriteEndArray();
+    }
+
+    private void WriteUnion(Utf8JsonWriter writer, string path, JsonElement first, JsonElement second)
+    {
+        switch (first.ValueKind, second.ValueKind)
+        {
+            case (JsonValueKind.Undefined, _):
+                Copy(writer, second);
+                break;
+            case (JsonValueKind.Object, JsonValueKind.Object):
+                var (own, others) = (JsonParts.Of(first), JsonParts.Of(second));
+                writer.WriteStartObject();
+                foreach (var name in own.Keys.Union(others.Keys))
+                {
+                    writer.WritePropertyName(name);
+                    WriteUnion(writer, $"{path}/{name}", own.GetValueOrDefault(name), others.GetValueOrDefault(name));
+                }
+
+                writer.WriteEndObject();
+                break;
+            case (JsonValueKind.Array, JsonValueKind.Array) when first.GetArrayLength() == second.GetArrayLength():
+                writer.WriteStartArray();
+                foreach (var (one, other) in first.EnumerateArray().Zip(second.EnumerateArray()))
+                {
+                    WriteUnion(writer, $"{path}/-", one, other);
+                }
+
+                writer.WriteEndArray();
+                break;
+            case var (_, kind) when kind == JsonValueKind.Undefined || JsonElement.DeepEquals(first, second):
+                Copy(writer, first);
+                break;
+            default:
+                throw CreateException(path, "the siblings differ there, and the type does not read it. Merge them with a type that does");
+        }
+    }
+}
