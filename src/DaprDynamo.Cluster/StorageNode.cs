@@ -189,6 +189,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// </summary>
     public long? ClusterTimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.LatestMs : null;
 
+    /// <summary>The time by which this node judges <see cref="KeyOperation.NotAfterMs"/>, even without the cluster time.</summary>
+    public long TimeOfLimitsMs => LateWrites.NowMs(_node.ClusterTime.Read(), _node);
+
     /// <summary>
     /// The time up to which values have expired. It trails <see cref="ClusterTimeMs"/> while clocks disagree, and is null when that is.
     /// </summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
@@ -120,13 +121,23 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         }
     }
 
-    /// <returns>Null if the node has responded, with or without the time. Otherwise the result of the write, which was not sent.</returns>
+    /// <returns>
+    /// Null if the node has responded, with or without the time, or a proxy refuses the read for good. Otherwise the result of the write,
+    /// which was not sent.
+    /// </returns>
     private async Task<SendResult?> AskTimeAsync(KeyRequest write, NodeAddress node, CancellationToken cancellationToken)
     {
         var asking = SendMessageAsync(CreateProbe(write), node, headers: default, cancellationToken);
         var result = await SendResult.OfAsync(asking, node, cancellationToken).ConfigureAwait(false);
+        var status = result.Response?.StatusCode;
         result.Response?.Dispose();
-        return cluster.Clock.MustAsk(node) ? new SendResult(Verdict.NotDelivered, Failure: result.Failure) : null;
+        if (!cluster.Clock.MustAsk(node) || status is < HttpStatusCode.InternalServerError and not HttpStatusCode.TooManyRequests)
+        {
+            return null;
+        }
+
+        var rejection = status is null ? null : new HttpRequestException($"The request for the time got {(int)status}.", null, status);
+        return new SendResult(Verdict.NotDelivered, Failure: result.Failure ?? rejection);
     }
 
     private Task<SendResult> SendWithLimitAsync(KeyCall call, Attempt attempt, Ticket? ticket)
@@ -257,7 +268,7 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         KeyRequest request, NodeAddress node, AttemptHeaders headers, CancellationToken cancellationToken)
     {
         using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken, ExtendsLimits);
-        var asksForTime = !request.IsReadOnly || cluster.Clock.MustAsk(node);
+        var asksForTime = !request.IsReadOnly || !cluster.Clock.HasClusterTime(node);
         headers.AddTo(message, asksForTime);
         AddHeaders?.Invoke(message, request);
         BlockingCall.Attach(message);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Routing;
@@ -31,7 +32,16 @@ internal sealed class ClusterClock(TimeProvider time)
         }
     }
 
-    /// <returns>The node's cluster time in milliseconds since 1970; null if it is unknown.</returns>
+    /// <summary>Whether the time for a node is the cluster's. Until then, every request asks for it.</summary>
+    internal bool HasClusterTime(NodeAddress node)
+    {
+        lock (_lock)
+        {
+            return FindReport(node) is { IsClusterTime: true };
+        }
+    }
+
+    /// <returns>The time by which the node judges limits, in milliseconds since 1970; null if it is unknown.</returns>
     internal long? EstimateMs(NodeAddress node)
     {
         lock (_lock)
@@ -45,13 +55,15 @@ internal sealed class ClusterClock(TimeProvider time)
     /// <summary>Records the response to a request that asked for the cluster time.</summary>
     internal void Record(NodeAddress node, HttpResponseMessage response)
     {
-        var hasHeader = response.Headers.NonValidated.TryGetValues(KeyApi.ClusterTimeHeader, out var values);
-        var hasTime = long.TryParse(hasHeader ? values.ToString() : null, NumberStyles.None, CultureInfo.InvariantCulture, out var timeMs);
-        var report = new Report(hasTime ? timeMs : null, time.GetTimestamp());
+        var hasHeader = response.Headers.NonValidated.Contains(KeyApi.ClusterTimeHeader);
+        var clusterTimeMs = ReadTime(response, KeyApi.ClusterTimeHeader);
+        var report = new Report(clusterTimeMs ?? ReadTime(response, KeyApi.NodeTimeHeader), clusterTimeMs is not null, time.GetTimestamp());
+
+        // Only a result without the header shows that a proxy removes it. An error may be the proxy's own.
+        var isResult = response.StatusCode is < HttpStatusCode.BadRequest or HttpStatusCode.NotFound;
         lock (_lock)
         {
-            // A proxy's own error does not show that a known time is wrong.
-            if (!hasHeader && FindReport(node) is { TimeMs: not null })
+            if (!hasHeader && (!isResult || FindReport(node) is { TimeMs: not null }))
             {
                 return;
             }
@@ -63,23 +75,28 @@ internal sealed class ClusterClock(TimeProvider time)
 
             _reports[node] = report;
             AreAllWritesLimited = hasHeader ? response.Headers.NonValidated.Contains(KeyApi.LimitedWritesHeader) : AreAllWritesLimited;
-            _newestTime = hasTime ? report : _newestTime;
+            _newestTime = report.IsClusterTime ? report : _newestTime;
         }
     }
 
+    private static long? ReadTime(HttpResponseMessage response, string header) =>
+        response.Headers.NonValidated.TryGetValues(header, out var values)
+        && long.TryParse(values.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var timeMs) ? timeMs : null;
+
     private Report? FindReport(NodeAddress node) => (IfRecent(_reports.GetValueOrDefault(node)), IfRecent(_newestTime)) switch
     {
-        // The node's own time comes first, because the nodes can disagree while a clock is wrong.
-        ({ TimeMs: not null } own, _) => own,
+        // The node's own report comes first, because the nodes can disagree while a clock is wrong.
+        ({ IsClusterTime: true } own, _) => own,
 
-        // If all nodes have lost the time, they would reject every limit that their wall clocks have passed.
-        ({ } withoutTime, var newest) when newest is null || withoutTime.ReceivedAt >= newest.ReceivedAt => withoutTime,
+        // A node that has lost the cluster time judges by its wall clock.
+        ({ } own, var newest) when newest is null || own.ReceivedAt >= newest.ReceivedAt => own,
         (_, var newest) => newest,
     };
 
     private Report? IfRecent(Report? report) => report is not null && time.GetElapsedTime(report.ReceivedAt) < MaxReportAge ? report : null;
 
-    /// <param name="TimeMs">The cluster time in milliseconds since 1970; null if the response had none.</param>
+    /// <param name="TimeMs">The time in milliseconds since 1970; null if the response had none.</param>
+    /// <param name="IsClusterTime">False if it is only the node's own time.</param>
     /// <param name="ReceivedAt">When the response arrived, as a <see cref="TimeProvider"/> timestamp.</param>
-    private sealed record Report(long? TimeMs, long ReceivedAt);
+    private sealed record Report(long? TimeMs, bool IsClusterTime, long ReceivedAt);
 }

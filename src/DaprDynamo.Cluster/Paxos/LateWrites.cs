@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -15,13 +16,16 @@ internal static class LateWrites
         }
 
         var now = node.ClusterTime.Read();
-        if (now.IsKnown)
+        if (NowMs(now, node) < notAfterMs)
         {
-            return now.LatestMs < notAfterMs ? null : OperationResult.TooLate(node.SelfId);
+            return null;
         }
 
-        // After a suspend, only the wall clock shows the time that has passed. If it is wrong instead, the next replica takes over.
-        var latestMs = Math.Max(now.LatestMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        return latestMs < notAfterMs ? null : OperationResult.ClusterTimeUnknown(node.SelfId);
+        // Without the cluster time, this node's clock may be wrong, so the next replica takes over.
+        return now.IsKnown ? OperationResult.TooLate(node.SelfId) : OperationResult.ClusterTimeUnknown(node.SelfId);
     }
+
+    /// <summary>Returns the time by which limits are judged. After a suspend, only the wall clock shows the time that has passed.</summary>
+    internal static long NowMs(TimeReading now, NodeContext node) =>
+        now.IsKnown ? now.LatestMs : Math.Max(now.LatestMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
 }

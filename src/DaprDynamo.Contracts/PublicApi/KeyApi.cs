@@ -182,7 +182,7 @@ public static class KeyApi
 
     /// <summary>
     /// The request header with the longest time, in whole milliseconds, that a transaction may wait for its turn before it gets
-    /// <see cref="ProblemTypes.Overloaded"/>, or an operation of a batch for a locked key before it gets
+    /// <see cref="ProblemTypes.Overloaded"/>, or any other operation for a locked key before it gets
     /// <see cref="ProblemTypes.NotStarted"/>. It can only shorten the node's own limit.
     /// </summary>
     public const string MaxWaitHeader = "X-Dynamo-Max-Wait-Ms";
@@ -192,6 +192,12 @@ public static class KeyApi
     /// route, if the request has the same header with the value <see cref="ClusterTimeQuery"/>.
     /// </summary>
     public const string ClusterTimeHeader = "X-Dynamo-Cluster-Time";
+
+    /// <summary>
+    /// The response header that accompanies <see cref="ClusterTimeUnknown"/>, with the time by which the node judges
+    /// <see cref="NotAfterHeader"/> meanwhile. It is good for nothing else.
+    /// </summary>
+    public const string NodeTimeHeader = "X-Dynamo-Node-Time";
 
     /// <summary>The only valid value of <see cref="ClusterTimeHeader"/> in a request.</summary>
     public const string ClusterTimeQuery = "query";

@@ -111,7 +111,7 @@ public static class ProblemTypes
     public const string TooLate = Prefix + "too-late";
 
     /// <summary>
-    /// 423: an operation of a batch with <see cref="KeyApi.MaxWaitHeader"/> would have had to wait for its key. Nothing was changed.
+    /// 423: an operation with <see cref="KeyApi.MaxWaitHeader"/> would have had to wait for its key. Nothing was changed.
     /// </summary>
     public const string NotStarted = Prefix + "not-started";
 

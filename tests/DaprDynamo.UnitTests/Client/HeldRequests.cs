@@ -15,6 +15,12 @@ internal sealed class HeldRequests : HttpMessageHandler
     /// <summary>The header of the nodes' responses; null to omit it.</summary>
     internal string? ClusterTime { get; set; } = "1000000";
 
+    /// <summary>The time by which the nodes judge limits while they do not know the cluster time; null to omit it.</summary>
+    internal string? NodeTime { get; set; }
+
+    /// <summary>The status with which the nodes, or a proxy, respond to a request for the time.</summary>
+    internal int ProbeStatus { get; set; } = 404;
+
     /// <summary>Whether the nodes take a limit on every write, which those of the previous release do not.</summary>
     internal bool IsUpgradeFinal { get; set; } = true;
 
@@ -36,6 +42,7 @@ internal sealed class HeldRequests : HttpMessageHandler
         if (ClusterTime is not null && request.Headers.Contains(KeyApi.ClusterTimeHeader))
         {
             response.Headers.Add(KeyApi.ClusterTimeHeader, ClusterTime);
+            response.Headers.Add(KeyApi.NodeTimeHeader, NodeTime is null ? [] : [NodeTime]);
             response.Headers.Add(KeyApi.LimitedWritesHeader, IsUpgradeFinal ? [KeyApi.AllWritesLimited] : []);
         }
 
@@ -47,11 +54,14 @@ internal sealed class HeldRequests : HttpMessageHandler
         if (ClusterTimeProbe.Matches(request))
         {
             Interlocked.Increment(ref _probeCount);
-            return Task.FromResult(ScriptedNodes.Problem(404, ProblemTypes.NotFound));
+            return Task.FromResult(ScriptedNodes.Problem(ProbeStatus, ProblemTypes.NotFound));
         }
 
         var limit = request.Headers.TryGetValues(KeyApi.NotAfterHeader, out var values) ? values.Single() : null;
-        var held = new HeldRequest(request.RequestUri!, limit is null ? null : long.Parse(limit, CultureInfo.InvariantCulture));
+        var held = new HeldRequest(request.RequestUri!, limit is null ? null : long.Parse(limit, CultureInfo.InvariantCulture))
+        {
+            MayWait = !request.Headers.Contains(KeyApi.MaxWaitHeader),
+        };
         _received.Enqueue(held);
         return held.Response.Task.WaitAsync(cancellationToken);
     }
@@ -60,6 +70,8 @@ internal sealed class HeldRequests : HttpMessageHandler
 internal sealed record HeldRequest(Uri Uri, long? NotAfterMs)
 {
     internal TaskCompletionSource<HttpResponseMessage> Response { get; } = new();
+
+    internal bool MayWait { get; init; }
 
     internal string Key => Uri.AbsolutePath[KeyApi.Path.Length..].TrimStart('/');
 

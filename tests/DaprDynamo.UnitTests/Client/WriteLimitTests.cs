@@ -56,6 +56,47 @@ public sealed class WriteLimitTests : IDisposable
     }
 
     [Theory]
+    [InlineData(401)]
+    [InlineData(429)]
+    [InlineData(503)]
+    public async Task Error_of_a_proxy_does_not_lift_the_limit_of_the_next_write(int status)
+    {
+        _nodes.ClusterTime = null;
+        var read = _client.GetAsync<int>("key");
+        (await _nodes.WaitForAsync(1)).Fail(status, ProblemTypes.Unreachable);
+        await Assert.ThrowsAnyAsync<DaprDynamoException>(() => read.WithTimeoutAsync());
+        _nodes.ClusterTime = "1000000";
+
+        Assert.Equal(1_002_400, await LimitOfAsync(WriteAsync()));
+    }
+
+    [Theory]
+    [InlineData(429)]
+    [InlineData(503)]
+    public async Task Write_is_not_sent_if_a_proxy_cannot_pass_on_its_request_for_the_time(int status)
+    {
+        (_nodes.ClusterTime, _nodes.ProbeStatus) = (null, status);
+
+        var delete = _client.DeleteAsync("key");
+
+        await Poll.UntilAsync(() => delete.IsCompleted || _nodes.Received.Count > 0, () => "The delete is waiting.");
+        Assert.Empty(_nodes.Received);
+        Assert.Equal(OperationOutcome.NotApplied, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => delete)).Outcome);
+    }
+
+    [Fact]
+    public async Task Limit_follows_the_clock_of_the_node_until_it_knows_the_cluster_time()
+    {
+        (_nodes.ClusterTime, _nodes.NodeTime) = (KeyApi.ClusterTimeUnknown, "7000000");
+        Assert.Equal(7_002_400, await LimitOfAsync(_client.DeleteAsync("key")));
+
+        (_nodes.ClusterTime, _nodes.NodeTime) = ("1000000", null);
+        await LimitOfAsync(_client.GetAsync<int>("key"));
+
+        Assert.Equal((1_002_400, 1), (await LimitOfAsync(_client.DeleteAsync("key")), _nodes.ProbeCount));
+    }
+
+    [Theory]
     [InlineData(true, 1_002_400L)]
     [InlineData(false, null)]
     public async Task Deletes_and_renewals_have_a_limit_once_the_upgrade_is_final(bool isFinal, long? expected)

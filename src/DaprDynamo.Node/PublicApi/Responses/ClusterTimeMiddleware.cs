@@ -33,7 +33,13 @@ internal sealed class ClusterTimeMiddleware(RequestDelegate next, RunningNode ru
     private Task AddClusterTime(object response)
     {
         var headers = ((HttpResponse)response).Headers;
-        headers[KeyApi.ClusterTimeHeader] = running.Node.ClusterTimeMs?.ToString(CultureInfo.InvariantCulture) ?? KeyApi.ClusterTimeUnknown;
+        var clusterTimeMs = running.Node.ClusterTimeMs;
+        headers[KeyApi.ClusterTimeHeader] = clusterTimeMs?.ToString(CultureInfo.InvariantCulture) ?? KeyApi.ClusterTimeUnknown;
+        if (clusterTimeMs is null)
+        {
+            headers[KeyApi.NodeTimeHeader] = running.Node.TimeOfLimitsMs.ToString(CultureInfo.InvariantCulture);
+        }
+
         if (running.Node.Membership.Current.AllMembersSupport(Feature.Release8))
         {
             headers[KeyApi.LimitedWritesHeader] = KeyApi.AllWritesLimited;
