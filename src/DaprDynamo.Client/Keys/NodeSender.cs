@@ -60,13 +60,28 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         {
             Lane = lane,
             CallNumber = call.Number,
-            Key = call.Request.MultiKeyPathAndQuery is null ? call.Request.Key : null,
+            IsForOneKey = call.Request.MultiKeyPathAndQuery is null,
             OperationCount = call.Request.Batch?.Operations.Count ?? 1,
             CanFailOver = !attempt.IsLast,
         };
         attempt.OnQueued();
         ticket.Queue.Enter(ticket);
-        return ticket.State == TicketState.Alone ? SendAloneAsync(call, attempt, ticket) : WaitAndSendAsync(ticket);
+        return ticket.State == TicketState.Alone ? SendInPlaceAsync(ticket) : WaitAndSendAsync(ticket);
+    }
+
+    private Task<SendResult> SendInPlaceAsync(Ticket ticket) =>
+        ticket.MustNotWait ? SendUnlessBlockedAsync(ticket) : SendAloneAsync(ticket.Call, ticket.Attempt, ticket);
+
+    private async Task<SendResult> SendUnlessBlockedAsync(Ticket ticket)
+    {
+        var result = await SendAloneAsync(ticket.Call, ticket.Attempt, ticket).ConfigureAwait(false);
+        if (result.Response is not { StatusCode: HttpStatusCode.Locked } notStarted)
+        {
+            return result;
+        }
+
+        notStarted.Dispose();
+        return await SendInTurnAsync(ticket.Call, ticket.Attempt, QueueLane.Blocked).ConfigureAwait(false);
     }
 
     private async Task<SendResult> WaitAndSendAsync(Ticket ticket)
@@ -85,8 +100,8 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
 
         // Without a result, either the request has its turn, or its batch has left it to be sent alone.
         return result ?? await (ticket.State == TicketState.Alone
-            ? SendAloneAsync(call, attempt, ticket)
-            : SendInTurnAsync(call, attempt, QueueLane.Alone)).ConfigureAwait(false);
+            ? SendInPlaceAsync(ticket)
+            : SendInTurnAsync(call, attempt, QueueLane.Blocked)).ConfigureAwait(false);
     }
 
     /// <param name="call">The call.</param>
@@ -161,7 +176,8 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         }
 
         var outcome = OperationOutcome.Unknown;
-        var headers = new AttemptHeaders(nowMs + (long)timeAllowed.TotalMilliseconds, call.Pacing?.GetMaxWait());
+        var maxWait = ticket is { MustNotWait: true } ? CombinedBatch.MaxBlockedTime : call.Pacing?.GetMaxWait();
+        var headers = new AttemptHeaders(nowMs + (long)timeAllowed.TotalMilliseconds, maxWait);
         try
         {
             var request = call.Request.WithRemainingLongPollWait(call.Elapsed);
@@ -324,6 +340,8 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
 
         /// <summary>The span of the call; the default if it has none.</summary>
         internal ActivityContext Span { get; } = Activity.Current?.Context ?? default;
+
+        internal bool MustNotWait => IsForOneKey && !MayWait;
 
         internal override bool IsTooLate => call.IsTooLate;
 

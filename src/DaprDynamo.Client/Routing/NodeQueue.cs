@@ -13,8 +13,11 @@ internal sealed class NodeQueue(TimeProvider time)
     /// <summary>A node's own initial limit. A request takes one place, and a batch one more for every eight operations.</summary>
     internal const int Places = 128;
 
-    /// <summary>The single requests for one key that may be in flight. If the key is locked, the other keys still have places.</summary>
-    internal const int PlacesPerKey = Places / 2;
+    /// <summary>
+    /// The single requests that may wait at the node for a locked key or a missing majority. The node rejects further ones instead, which
+    /// then wait in <see cref="QueueLane.Blocked"/>, so that healthy keys always find a place.
+    /// </summary>
+    internal const int PlacesThatMayWait = Places / 2;
 
     internal const int MaxGroupSize = 64;
 
@@ -25,11 +28,8 @@ internal sealed class NodeQueue(TimeProvider time)
 
     private readonly object _lock = new();
     private readonly Lane[] _lanes = [.. Enum.GetValues<QueueLane>().Select(static _ => new Lane())];
-    private readonly Dictionary<string, int> _placesByKey = new(StringComparer.Ordinal);
-
-    // The tickets whose turn came while their key had no place.
-    private readonly Dictionary<string, Queue<QueueTicket>> _waitingForKey = new(StringComparer.Ordinal);
     private int _usedPlaces;
+    private int _usedPlacesThatMayWait;
 
     /// <summary>Whether no request is in flight. It takes no lock.</summary>
     internal bool IsIdle => _usedPlaces == 0;
@@ -39,7 +39,7 @@ internal sealed class NodeQueue(TimeProvider time)
     {
         lock (_lock)
         {
-            Enqueue(ticket);
+            _lanes[(int)ticket.Lane].Tickets.Enqueue(ticket, ticket.CallNumber);
             Dispatch(arrival: ticket);
         }
     }
@@ -59,13 +59,9 @@ internal sealed class NodeQueue(TimeProvider time)
         lock (_lock)
         {
             _usedPlaces -= PlacesOf(ticket);
+            _usedPlacesThatMayWait -= ticket.MayWait ? 1 : 0;
             var lane = _lanes[(int)ticket.Lane];
             lane.Previous = lane.Previous == ticket ? null : lane.Previous;
-            if (ticket is { State: TicketState.Alone, Key: { } key })
-            {
-                ReleaseKey(key);
-            }
-
             Dispatch(arrival: null);
         }
     }
@@ -75,8 +71,7 @@ internal sealed class NodeQueue(TimeProvider time)
     {
         lock (_lock)
         {
-            var waiting = _lanes.SelectMany(static lane => lane.Tickets.UnorderedItems.Select(static item => item.Element))
-                .Concat(_waitingForKey.Values.SelectMany(static tickets => tickets));
+            var waiting = _lanes.SelectMany(static lane => lane.Tickets.UnorderedItems.Select(static item => item.Element));
             foreach (var ticket in waiting.Where(static ticket => ticket.CanFailOver))
             {
                 Reject(ticket, SendResult.NotSent);
@@ -85,6 +80,8 @@ internal sealed class NodeQueue(TimeProvider time)
     }
 
     private static int PlacesOf(QueueTicket ticket) => 1 + (Math.Min(ticket.OperationCount, MaxGroupSize) / OperationsPerPlace);
+
+    private static bool IsCombined(QueueLane lane) => lane is not (QueueLane.Alone or QueueLane.Blocked);
 
     /// <summary>The ticket stays in its lane until it is at the front, because a priority queue cannot remove it cheaply.</summary>
     private static void Reject(QueueTicket ticket, SendResult result)
@@ -96,15 +93,13 @@ internal sealed class NodeQueue(TimeProvider time)
         }
     }
 
-    private void Enqueue(QueueTicket ticket) => _lanes[(int)ticket.Lane].Tickets.Enqueue(ticket, ticket.CallNumber);
-
     /// <param name="arrival">The ticket that has just entered. It has not lost any time here, so it is never too late.</param>
     private void Dispatch(QueueTicket? arrival)
     {
         while (_usedPlaces < Places && FindOldestReadyLane() is { } lane)
         {
             var first = TakeNext(lane, arrival);
-            var second = first is null || first.Lane == QueueLane.Alone ? null : TakeNext(lane, arrival);
+            var second = first is not null && IsCombined(first.Lane) ? TakeNext(lane, arrival) : null;
             if (second is not null)
             {
                 StartCombined(lane, [first!, second]);
@@ -130,7 +125,9 @@ internal sealed class NodeQueue(TimeProvider time)
         var oldestNumber = long.MaxValue;
         foreach (var lane in _lanes)
         {
-            var isReady = lane.Previous is null || lane.Tickets.Count >= MaxGroupSize;
+            var isReady = lane == _lanes[(int)QueueLane.Blocked]
+                ? _usedPlacesThatMayWait < PlacesThatMayWait
+                : lane.Previous is null || lane.Tickets.Count >= MaxGroupSize;
             if (isReady && lane.Tickets.TryPeek(out _, out var number) && number < oldestNumber)
             {
                 (oldest, oldestNumber) = (lane, number);
@@ -161,19 +158,8 @@ internal sealed class NodeQueue(TimeProvider time)
 
     private void StartAlone(Lane lane, QueueTicket ticket)
     {
-        if (ticket.Key is { } key)
-        {
-            var places = _placesByKey.GetValueOrDefault(key);
-            if (places == PlacesPerKey)
-            {
-                _waitingForKey.TryAdd(key, []);
-                _waitingForKey[key].Enqueue(ticket);
-                return;
-            }
-
-            _placesByKey[key] = places + 1;
-        }
-
+        ticket.MayWait = ticket.IsForOneKey && _usedPlacesThatMayWait < PlacesThatMayWait;
+        _usedPlacesThatMayWait += ticket.MayWait ? 1 : 0;
         ticket.State = TicketState.Alone;
         TakePlaces(lane, ticket);
         ticket.SetResult(null);
@@ -195,39 +181,9 @@ internal sealed class NodeQueue(TimeProvider time)
     private void TakePlaces(Lane lane, QueueTicket ticket)
     {
         _usedPlaces += PlacesOf(ticket);
-        lane.Previous = ticket.Lane == QueueLane.Alone ? null : ticket;
+        lane.Previous = IsCombined(ticket.Lane) ? ticket : null;
         lane.Timer?.Dispose();
         lane.Timer = null;
-    }
-
-    /// <summary>
-    /// Returns the key's next waiting request to its lane. If the key has become idle, all return: a successor that was withdrawn or
-    /// combined releases no place of the key, so nothing else would.
-    /// </summary>
-    private void ReleaseKey(string key)
-    {
-        _placesByKey.Remove(key, out var places);
-        if (places > 1)
-        {
-            _placesByKey[key] = places - 1;
-        }
-
-        if (!_waitingForKey.TryGetValue(key, out var waiting))
-        {
-            return;
-        }
-
-        var count = places > 1 ? PlacesPerKey - places + 1 : int.MaxValue;
-        while (count > 0 && waiting.TryDequeue(out var next))
-        {
-            Enqueue(next);
-            count--;
-        }
-
-        if (waiting.Count == 0)
-        {
-            _waitingForKey.Remove(key);
-        }
     }
 
     private void StartTimer(Lane lane)

@@ -8,6 +8,9 @@ internal enum QueueLane
 {
     /// <summary>Requests that are never combined.</summary>
     Alone,
+
+    /// <summary>Requests that a node has not started, so that they must be sent alone, and be allowed to wait there.</summary>
+    Blocked,
     Reads,
     Renewals,
     LinearizableWrites,
@@ -39,8 +42,7 @@ internal abstract class QueueTicket() : TaskCompletionSource<SendResult?>(TaskCr
     /// <summary>The position of the ticket's call. A retry keeps it, and so goes before the first attempts of later calls.</summary>
     internal required long CallNumber { get; init; }
 
-    /// <summary>The key of a request for one key; null for any other request.</summary>
-    internal required string? Key { get; init; }
+    internal required bool IsForOneKey { get; init; }
 
     /// <summary>The number of operations in the request. For the first ticket of a combined batch, it is that of the batch.</summary>
     internal required int OperationCount { get; set; }
@@ -50,6 +52,9 @@ internal abstract class QueueTicket() : TaskCompletionSource<SendResult?>(TaskCr
 
     /// <summary>Only the queue changes it, under its lock.</summary>
     internal TicketState State { get; set; }
+
+    /// <summary>Whether the request has one of the <see cref="NodeQueue.PlacesThatMayWait"/>. The queue sets it with the turn.</summary>
+    internal bool MayWait { get; set; }
 
     /// <summary>Whether the call has so little time left that it would probably end with an unknown outcome if it were sent.</summary>
     internal abstract bool IsTooLate { get; }

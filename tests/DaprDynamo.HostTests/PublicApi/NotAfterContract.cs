@@ -84,6 +84,7 @@ public abstract class NotAfterContract(IApiUnderTest target, ITestOutputHelper o
     [InlineData("POST /v1", """{"operations":[{"delete":"KEY","ifMatch":"*"}]}""", NotAfter, "2030-01-31T12:00:00Z")]
     [InlineData("DELETE /v1?prefix=KEY", null, NotAfter, "soon")]
     [InlineData("POST /v1", """{"operations":[{"delete":"KEY"}]}""", "X-Dynamo-Max-Wait-Ms", "soon")]
+    [InlineData("DELETE /v1/KEY", null, "X-Dynamo-Max-Wait-Ms", "soon")]
     public async Task Malformed_header_gets_400(string line, string? body, string header, string value)
     {
         await CreateKeyAsync(_key, "1");

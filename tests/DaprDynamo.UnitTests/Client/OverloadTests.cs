@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Locks;
 using DaprDynamo.Client.Routing;
+using DaprDynamo.Contracts.PublicApi;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -72,15 +73,26 @@ public sealed class OverloadTests : IDisposable
     }
 
     [Fact]
-    public async Task One_key_leaves_places_for_others()
+    public async Task Blocked_keys_leave_places_for_others()
     {
         var client = Connect("a");
-        var calls = Enumerable.Range(0, NodeQueue.Places * 2).Select(_ => client.DeleteAsync("locked")).ToList();
+        var calls = Delete(client, NodeQueue.Places * 4);
+        for (var number = 1; number <= calls.Count; number++)
+        {
+            var request = await _nodes.WaitForAsync(number);
+            Assert.Equal(number <= NodeQueue.PlacesThatMayWait, request.MayWait);
+            if (!request.MayWait)
+            {
+                request.Fail(423, ProblemTypes.NotStarted);
+            }
+        }
 
-        _ = client.DeleteAsync("other");
+        var other = client.DeleteAsync("other");
+        (await _nodes.WaitForAsync(calls.Count + 1)).Succeed();
+        await other.WithTimeoutAsync();
 
-        Assert.Equal((NodeQueue.PlacesPerKey + 1, "other"), (_nodes.Received.Count, _nodes.Received[^1].Key));
-        for (var number = 1; number <= calls.Count + 1; number++)
+        // Once the keys are free, each of the rejected calls needs one more request.
+        for (var number = 1; number <= (2 * calls.Count) - NodeQueue.PlacesThatMayWait + 1; number++)
         {
             (await _nodes.WaitForAsync(number)).Succeed();
         }
@@ -117,9 +129,9 @@ public sealed class OverloadTests : IDisposable
             {
                 var ticket = new Ticket
                 {
-                    Lane = QueueLane.Alone,
+                    Lane = random.Next(3) == 0 ? QueueLane.Blocked : QueueLane.Alone,
                     CallNumber = random.Next(step + 1),
-                    Key = random.Next(3) == 0 ? $"k{step}" : "hot",
+                    IsForOneKey = true,
                     OperationCount = 1,
                     CanFailOver = random.Next(2) == 0,
                 };
@@ -149,7 +161,8 @@ public sealed class OverloadTests : IDisposable
             {
                 var inFlight = InFlight();
                 Assert.InRange(inFlight.Count, 0, NodeQueue.Places);
-                Assert.InRange(inFlight.Count(static each => each.Key == "hot"), 0, NodeQueue.PlacesPerKey);
+                Assert.InRange(inFlight.Count(static each => each.MayWait), 0, NodeQueue.PlacesThatMayWait);
+                Assert.DoesNotContain(inFlight, static each => each is { Lane: QueueLane.Blocked, MayWait: false });
                 if (ticket.State == TicketState.Alone && released.Add(ticket))
                 {
                     queue.Release(ticket);

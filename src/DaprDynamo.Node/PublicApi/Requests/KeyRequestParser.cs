@@ -186,12 +186,19 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return false;
         }
 
+        if (MaxWaitHeader.Read(request) is not { } maxWaitMs)
+        {
+            problem = Problem.BadMaxWait;
+            return false;
+        }
+
         var idempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader];
         options = options with
         {
             Conditions = conditions,
             IdempotencyKey = idempotencyKey,
             NotAfterMs = notAfterMs,
+            MaxWaitMs = maxWaitMs,
             HasExtendedLimits = RequestLimits.AreExtended(request),
         };
         return true;
