@@ -583,6 +583,12 @@ internal sealed class KeyProposer
             return FailBecauseOf(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
         }
 
+        var hasLateWrites = _responder.RejectLateWrites(plan);
+        if (hasLateWrites)
+        {
+            return new(Phase.Planning);
+        }
+
         foreach (var result in plan.Results)
         {
             if (result.TakesEffect)

@@ -101,7 +101,7 @@ internal sealed class OperationResponder(NodeContext node)
 
     /// <summary>
     /// Enforces <see cref="KeyOperation.NotAfterMs"/>, between obtaining the ballot and proposing. If this node pauses afterwards, a later
-    /// write needs a higher ballot, which makes the acceptors reject the proposal.
+    /// write needs a higher ballot, which makes the acceptors reject the proposal. A direct write changes only the values that it has read.
     /// </summary>
     /// <returns>Whether it has rejected any operation.</returns>
     internal bool RejectLateWrites(ProposalPlan plan)

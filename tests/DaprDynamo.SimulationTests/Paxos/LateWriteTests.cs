@@ -74,6 +74,26 @@ public sealed class LateWriteTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Delete_or_renewal_of_a_key_without_a_register_has_no_effect_after_its_limit(bool isDelete)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var (key, proposer) = (Scenario.SomeKey, scenario.NodeOf(scenario.Cluster.View.ProposerOrderOf(Scenario.SomeKey)[0]));
+        var expiresAtMs = proposer.Engine!.ClusterTimeMs!.Value + 600_000;
+        scenario.Execute(proposer, WriteKey.Create(key, quorum: 3, "1"u8.ToArray()) with { ExpiresAtMs = expiresAtMs });
+        KeyOperation late = isDelete
+            ? WriteKey.Delete(key, quorum: null, seen: null)
+            : new ReadKey(key, Quorum: null) { ExtendExpiryToMs = expiresAtMs + 300_000 };
+
+        // The limit passes while the proposer reads.
+        var result = scenario.Execute(proposer, late with { NotAfterMs = proposer.Engine.ClusterTimeMs!.Value + 1 });
+
+        Assert.Equal((true, OperationEffect.None), (result.IsTooLate, result.Effect));
+        Assert.Equal(expiresAtMs, scenario.Get(proposer, quorum: 3).Versions.Siblings.Single().ExpiresAtMs);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public void Operation_that_may_not_wait_for_a_lock_is_not_started(int routerIndex)
