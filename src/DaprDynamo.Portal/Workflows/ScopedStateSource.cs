@@ -40,6 +40,7 @@ internal sealed class ScopedStateSource(IStateSource inner, LiveCluster cluster)
             return folder.Where(entry => KeyOrder.Instance.Compare(entry.Name, after) > 0).ToAsyncEnumerable();
         }
 
-        return inner.ListAsync(allowed, delimiter, after, cancellationToken);
+        // A position outside the prefix belongs to an earlier one.
+        return inner.ListAsync(allowed, delimiter, after.StartsWith(allowed, StringComparison.Ordinal) ? after : "", cancellationToken);
     }
 }

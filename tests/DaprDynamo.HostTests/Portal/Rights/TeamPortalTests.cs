@@ -176,6 +176,26 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
         Assert.Empty(await scanner.FindAppsAsync(appId: null, after: "cas", default).ToListAsync());
     }
 
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Teams_portal_finds_the_workflow_applications_of_all_its_prefixes()
+    {
+        _secrets.Write(("team.json", """{"Dynamo":{"Clients":{"team":{"Tokens":["secret-of-team"],"Read":["a||","orders/","z||"]}}}}"""));
+        foreach (var app in new[] { "a", "z" })
+        {
+            var key = Uri.EscapeDataString($"{app}||dapr.internal.default.{app}.workflow||order||metadata");
+            Assert.Equal(201, (await CallNodeAsync("api", $"POST /v1/{key}", """{"value":1}""")).Status);
+        }
+
+        await Poll.ForValueAsync(() => CallNodeAsync("team", "GET /rights"), reply => reply.Status == 200, "The client is unknown.");
+        await StartPortalAsync("secret-of-team");
+        var scanner = new WorkflowScanner(Portal.Host.Services.GetRequiredService<IStateSource>());
+
+        var steps = await scanner.FindAppsAsync(appId: null, after: "", default).ToListAsync();
+
+        Assert.Equal(["a", "z"], steps.Select(static step => step.App?.AppId).OfType<string>());
+    }
+
     private static void AssertNone(List<string> findings) => Assert.True(findings.Count == 0, string.Join('\n', findings));
 
     private static async Task<string> WaitForAsync(InteractivePage page, params string?[] texts)
