@@ -34,7 +34,8 @@ internal static class ApiDocument
     private static readonly OpenApiHeader RenewalSkippedHeader = new()
     {
         Description = "Present if 'ttl' was ignored because the caller may only read. The expiry is unchanged. The value is the reason: "
-            + $"'{TtlRenewalGuard.ReadOnlySkipReason}' (a viewer, or a read-only portal) or '{TtlRenewalGuard.CrossOriginSkipReason}' (a web page on another origin)",
+            + $"'{TtlRenewalGuard.ReadOnlySkipReason}' (a viewer, or a read-only portal) or "
+            + $"'{TtlRenewalGuard.CrossOriginSkipReason}' (a web page on another origin)",
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     };
 

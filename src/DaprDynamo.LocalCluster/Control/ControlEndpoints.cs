@@ -27,12 +27,18 @@ internal static class ControlEndpoints
         {
             ({ } node, _) => Results.Json(new NodeReport(node, null).ToResponse(), statusCode: StatusCodes.Status202Accepted),
             var (_, rejection) => ToProblem(rejection!),
-        }).DisableAntiforgery();
+        }).DisableAntiforgery().AcceptOnly("zone");
         control.MapDelete("/{id}", async (string id, bool? force) =>
             await nodes.LeaveAsync(id, force ?? false, CancellationToken.None) is { } rejection
                 ? ToProblem(rejection)
-                : Results.StatusCode(StatusCodes.Status202Accepted)).DisableAntiforgery();
+                : Results.StatusCode(StatusCodes.Status202Accepted)).DisableAntiforgery().AcceptOnly("force");
     }
+
+    /// <summary>Rejects every other query parameter, because a change must not run without an option that its caller has sent.</summary>
+    private static void AcceptOnly(this RouteHandlerBuilder route, string name) => route.AddEndpointFilter(async (invocation, next) =>
+        invocation.HttpContext.Request.Query.Keys.Except([name], StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown
+            ? Results.Problem($"'{unknown}' is not valid here. The only option is '{name}'.", statusCode: StatusCodes.Status400BadRequest)
+            : await next(invocation));
 
     /// <summary>
     /// Rejects cross-origin browser requests (CSRF). The check applies even if the portal requires a token, because the control API does

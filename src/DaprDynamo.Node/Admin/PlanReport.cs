@@ -124,6 +124,8 @@ internal sealed class PlanReport(RunningNode running, Rebalancing rebalancing)
         var records = view.Members.Values.ToList();
         return request switch
         {
+            { Zone: not null, Join: null, Replace: null } => throw new ArgumentException("'zone' needs 'join' or 'replace'."),
+            { By: not null, Replace: null } => throw new ArgumentException("'by' needs 'replace'."),
             { Join: { } nodeId, Leave: null, Remove: null, Replace: null, Rebalance: false } =>
                 [
                     RingPlans.Join(

@@ -42,6 +42,11 @@ internal static class RouteOptionFilter
             return OptionProblems.UnknownParameter(first, valid);
         }
 
+        if (Array.Find(names, name => request.Query[name].Count > 1) is { } repeated)
+        {
+            return Problem.BadRequest($"'{repeated}' is repeated.");
+        }
+
         return Array.Find(primitives, name => request.Query[name].Contains("")) is { } empty
             ? Problem.BadRequest($"'{empty}' is empty.")
             : null;
