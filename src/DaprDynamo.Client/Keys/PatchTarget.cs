@@ -69,7 +69,7 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         // An integer cannot be read with decimal places, or outside its range.
         var fitted = IntegerRange is null ? amount : decimal.Truncate(amount);
         var step = new PatchStep("increment", Pointer) { Amount = fitted, Min = min, Max = max };
-        var limited = (IntegerRange, amount) switch
+        var limited = (type == typeof(decimal) ? (Min: decimal.MinValue, Max: decimal.MaxValue) : IntegerRange, amount) switch
         {
             ({ } range, < 0) when !(min >= range.Min) => step with { Min = range.Min, ImpliedLimit = PatchFailureReasons.BelowMin },
             ({ } range, > 0) when !(max <= range.Max) => step with { Max = range.Max, ImpliedLimit = PatchFailureReasons.AboveMax },
@@ -77,7 +77,8 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         };
 
         // The node counts a missing member as 0. Where the type does not, moving the member onto itself requires that it exists.
-        return IsEmptyIfMissing() ? [limited] : [new("move", Pointer) { From = Pointer }, limited];
+        var isZeroIfMissing = Member is null || (type == Type && IsEmptyIfMissing());
+        return isZeroIfMissing ? [limited] : [new("move", Pointer) { From = Pointer }, limited];
     }
 
     /// <summary>Serializes a value exactly as a write of the whole object would.</summary>

@@ -26,7 +26,19 @@ internal static class ValueContracts
             property.Set = FindSetter(property.AttributeProvider);
         }
 
-        if (contract.Properties.All(property => IsOnlyStored(property, contract)) && HasState(contract.Type))
+        // A type with only getters may keep its data in any form, as BigInteger does. It is read back only if each field has a getter.
+        var hasOnlyGetters = contract.Properties.All(property => IsOnlyStored(property, contract));
+        var unreadFields = contract.Type.GetFields(Declared).Where(IsState).ToHashSet();
+        foreach (var property in contract.Properties.Where(property => IsOnlyStored(property, contract)))
+        {
+            if (FindFieldNamedLike(property.AttributeProvider) is { } field)
+            {
+                property.Set = field.SetValue;
+                unreadFields.Remove(field);
+            }
+        }
+
+        if (hasOnlyGetters && unreadFields.Count > 0)
         {
             contract.OnSerializing = contract.OnDeserializing = _ => throw new NotSupportedException(
                 $"{contract.Type} would be read back without its data, which is in private fields. Use properties with setters, a "
@@ -57,12 +69,30 @@ internal static class ValueContracts
         _ => null,
     };
 
+    private static FieldInfo? FindFieldNamedLike(ICustomAttributeProvider? member) =>
+        member is PropertyInfo property && !IsIgnoredByReads(property)
+            ? Array.Find(property.DeclaringType!.GetFields(Declared), field => IsFieldOf(property, field))
+            : null;
+
+    /// <summary>Whether a field has the property's name, as <c>_items</c> has, and can hold what the serializer reads for it.</summary>
+    private static bool IsFieldOf(PropertyInfo property, FieldInfo field)
+    {
+        var type = field.FieldType;
+        var isStandardCollection = property.PropertyType.IsInterface && property.PropertyType.IsAssignableFrom(type) && type.IsGenericType
+            && (type.GetGenericTypeDefinition() == typeof(List<>) || IsDictionaryOf(property, type));
+        return field.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase)
+            && (type == property.PropertyType || isStandardCollection);
+    }
+
+    // For an interface that takes only one type argument, such as a collection of pairs, the serializer creates a list.
+    private static bool IsDictionaryOf(PropertyInfo property, Type type) =>
+        type.GetGenericTypeDefinition() == typeof(Dictionary<,>) && property.PropertyType.GenericTypeArguments.Length == 2;
+
     // The conditions that only omit a null or a default leave the member readable.
     private static bool IsIgnoredByReads(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
         is not (null or JsonIgnoreCondition.Never or JsonIgnoreCondition.WhenWritingNull or JsonIgnoreCondition.WhenWritingDefault);
 
-    private static bool HasState(Type type) =>
-        Array.Exists(type.GetFields(Declared), static field => !IsIgnoredByReads(field) && !field.FieldType.IsSubclassOf(typeof(Delegate)));
+    private static bool IsState(FieldInfo field) => !IsIgnoredByReads(field) && !field.FieldType.IsSubclassOf(typeof(Delegate));
 
     /// <summary>Inside a value, only a type discriminator can bring a derived type back, so it must not be stored as its base.</summary>
     private static void RefuseHiddenMembers(JsonTypeInfo contract)

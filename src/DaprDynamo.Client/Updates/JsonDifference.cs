@@ -9,10 +9,25 @@ namespace DaprDynamo.Client.Updates;
 /// <param name="ignoresCase">Whether the serializer reads a member whose stored name has another case.</param>
 internal sealed class JsonDifference(string key, bool ignoresCase)
 {
+    private const string Remedy = "Give such objects a unique member 'Id', or a [JsonExtensionData] property";
+
+    // Of the current call of Apply.
+    private MovedObjects _moves = new();
+
     /// <exception cref="NotSupportedException">It is ambiguous which stored part a change refers to.</exception>
-    internal RawJson Apply(RawJson stored, RawJson before, RawJson after) => stored == before
-        ? after
-        : Write(writer => WriteChanged(writer, "", JsonParts.Parse(stored), JsonParts.Parse(before), JsonParts.Parse(after)));
+    internal RawJson Apply(RawJson stored, RawJson before, RawJson after)
+    {
+        if (stored == before)
+        {
+            return after;
+        }
+
+        _moves = new();
+        var result = Write(writer => WriteChanged(writer, "", JsonParts.Parse(stored), JsonParts.Parse(before), JsonParts.Parse(after)));
+        return _moves.FindPath() is { } path
+            ? throw CreateException(path, $"the object has members that the type does not read, and may have been moved. {Remedy}")
+            : result;
+    }
 
     /// <summary>Unites two siblings that were changed into the same value, and so differ only in what the type does not know.</summary>
     /// <exception cref="NotSupportedException">They have different values for such a member.</exception>
@@ -43,6 +58,12 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
         }
     }
 
+    private static int? LengthOf(JsonElement json) => json.ValueKind == JsonValueKind.Array ? json.GetArrayLength() : null;
+
+    /// <summary>Whether an object has names that differ only in case, as a dictionary can.</summary>
+    private static bool IsCaseSensitive(JsonElement json) =>
+        JsonParts.Of(json, StringComparer.OrdinalIgnoreCase).Count < JsonParts.Of(json).Count;
+
     private void WriteChanged(Utf8JsonWriter writer, string path, JsonElement stored, JsonElement before, JsonElement after)
     {
         switch (stored.ValueKind, before.ValueKind, after.ValueKind)
@@ -57,6 +78,7 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
                 WriteChangedList(writer, path, [.. stored.EnumerateArray()], [.. before.EnumerateArray()], [.. after.EnumerateArray()]);
                 break;
             default:
+                _moves.OnReplaced(path, stored, before, after);
                 Copy(writer, after);
                 break;
         }
@@ -69,7 +91,12 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
         var members = stored.EnumerateObject().Select(member => (Stored: member, Name: KnownNameOf(member.Name))).ToList();
         var spellings = members.ToLookup(static member => member.Name, StringComparer.Ordinal);
         var added = after.Where(member => !spellings.Contains(member.Key) && IsChanged(member.Key))
-            .ToLookup(static member => member.Key.StartsWith('$'));
+            .ToLookup(member => member.Key.StartsWith('$') || member.Key == after.Keys.First());
+        _moves.OnChanged(path, stored, oldValue, newValue);
+        foreach (var (name, value) in added.SelectMany(static group => group))
+        {
+            _moves.OnReplaced($"{path}/{name}", stored: default, before.GetValueOrDefault(name), value);
+        }
 
         // The serializer expects its metadata, such as a type discriminator, before the other members.
         writer.WriteStartObject();
@@ -82,8 +109,17 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
                 throw CreateException($"{path}/{name}", "it is stored in another spelling too. Remove that one with a patch");
             }
 
-            var isRemoved = before.ContainsKey(name) && !after.ContainsKey(name);
-            if (!isRemoved)
+            // The function has seen an empty list, so whatever it has changed may be wrong.
+            if (LengthOf(member.Value) > 0 && LengthOf(before.GetValueOrDefault(name)) == 0)
+            {
+                throw CreateException($"{path}/{name}", "the type does not read its elements. Give it a setter, or [JsonIgnore]");
+            }
+
+            if (before.TryGetValue(name, out var removed) && !after.ContainsKey(name))
+            {
+                _moves.OnReplaced($"{path}/{name}", member.Value, removed, after: default);
+            }
+            else
             {
                 writer.WritePropertyName(member.Name);
                 WriteChanged(writer, $"{path}/{name}", member.Value, before.GetValueOrDefault(name), after.GetValueOrDefault(name));
@@ -102,9 +138,12 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
     private void WriteChangedList(Utf8JsonWriter writer, string path, JsonElement[] stored, JsonElement[] before, JsonElement[] after)
     {
         var origins = ListMatch.FindOrigins(stored, before, after) ?? throw CreateException(
-            path,
-            "the list has data that the type does not read, and its changed elements cannot be matched with the stored ones. Change "
-            + "one kind of thing at a time, keep each element's first member, or add a [JsonExtensionData] property");
+            path, $"the list has data that the type does not read, and its elements cannot be matched with the stored ones. {Remedy}");
+        foreach (var index in Enumerable.Range(0, before.Length).Except(origins.OfType<int>()))
+        {
+            _moves.OnReplaced($"{path}/{index}", stored[index], before[index], after: default);
+        }
+
         writer.WriteStartArray();
         foreach (var (element, origin) in after.Zip(origins))
         {
@@ -114,6 +153,7 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
             }
             else
             {
+                _moves.OnReplaced($"{path}/-", stored: default, before: default, element);
                 Copy(writer, element);
             }
         }
@@ -129,9 +169,10 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
                 Copy(writer, second);
                 break;
             case (JsonValueKind.Object, JsonValueKind.Object):
-                var (own, others) = (JsonParts.Of(first), JsonParts.Of(second));
+                var names = ignoresCase && !IsCaseSensitive(first) && !IsCaseSensitive(second) ? StringComparer.OrdinalIgnoreCase : null;
+                var (own, others) = (JsonParts.Of(first, names), JsonParts.Of(second, names));
                 writer.WriteStartObject();
-                foreach (var name in own.Keys.Union(others.Keys))
+                foreach (var name in own.Keys.Union(others.Keys, names))
                 {
                     writer.WritePropertyName(name);
                     WriteUnion(writer, $"{path}/{name}", own.GetValueOrDefault(name), others.GetValueOrDefault(name));

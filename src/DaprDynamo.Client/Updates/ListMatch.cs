@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace DaprDynamo.Client.Updates;
 
 /// <summary>
-/// Finds the stored element from which each element of a changed list comes. An element is recognized if it is unchanged, or else by its
-/// first member, if that is unique like an ID. Positions prove nothing, because the function may have sorted or replaced elements.
+/// Finds the stored element from which each element of a changed list comes. An element is recognized if it is unchanged, or else by a
+/// unique <c>id</c>. Positions and other members prove nothing, because the function may have sorted, renumbered or replaced elements.
 /// </summary>
 internal static class ListMatch
 {
@@ -67,20 +67,17 @@ internal static class ListMatch
             }
         }
 
-        // An element that has vanished while another has appeared may have been changed into it.
-        var vanished = Enumerable.Range(0, before.Length).Except(origins.OfType<int>());
-        var mayLoseData = origins.Contains(null)
-            && vanished.Any(index => JsonParts.IsContainer(stored[index]) && HasUnreadData(stored[index], before[index]));
-        return mayLoseData ? null : origins;
+        return origins;
     }
+
+    /// <returns>The text of an object's member <c>id</c>; null if it has none.</returns>
+    internal static string? IdOf(JsonElement element) => element.ValueKind == JsonValueKind.Object
+        ? element.EnumerateObject().Where(static member => member.Name.Equals("id", StringComparison.OrdinalIgnoreCase))
+            .Select(static member => TextOf(member.Value)).FirstOrDefault()
+        : null;
 
     private static ILookup<string?, int> IndexesBy(JsonElement[] elements, Func<JsonElement, string?> keyOf) =>
         Enumerable.Range(0, elements.Length).ToLookup(index => keyOf(elements[index]), StringComparer.Ordinal);
 
     private static string TextOf(JsonElement element) => element.GetRawText();
-
-    private static string? IdOf(JsonElement element) => element.ValueKind == JsonValueKind.Object
-        ? element.EnumerateObject().Where(static member => !member.Name.StartsWith('$')).Select(static member => member.ToString())
-            .FirstOrDefault()
-        : null;
 }

@@ -32,7 +32,7 @@ internal sealed record ValueRead(string Key, Type Type, IReadOnlyList<RawJson> S
         if (readBack != after && FindUnread(result, after, readBack, again: Values.SerializeAs(value, Type)) is { } path)
         {
             throw difference.CreateException(
-                path, $"{Type} would not read it back. Give it a setter or a constructor parameter, or exclude it with [JsonIgnore]");
+                path, $"{Type} would not read it back. It needs a setter, and no initial value if its default is omitted");
         }
 
         return result;

@@ -215,7 +215,8 @@ public sealed class TransferFaultTests
 
         var entries = await new EntrySource(_store.Client, options).ReadAsync().ToListAsync();
         var afterReading = _clock.Skipped;
-        await new EntryWriter(_store.Client, new WriteOptions { Time = _clock, MaxKeysPerSecond = 5 }).WriteAsync(entries.ToAsyncEnumerable());
+        await new EntryWriter(_store.Client, new WriteOptions { Time = _clock, MaxKeysPerSecond = 5 })
+            .WriteAsync(entries.ToAsyncEnumerable());
 
         Assert.Equal((21, 2, 6), (_store.Values.Count, afterReading.TotalSeconds, _clock.Skipped.TotalSeconds));
     }

@@ -32,7 +32,8 @@ public sealed class OutcomeTests
     [InlineData(
         500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"connection refused"}""", OperationOutcome.NotApplied)]
     [InlineData(500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"EOF"}""", OperationOutcome.Unknown)]
-    public async Task Exception_of_a_failed_write_states_whether_the_write_may_have_been_applied(int status, string mediaType, string body, OperationOutcome outcome)
+    public async Task Exception_of_a_failed_write_states_whether_the_write_may_have_been_applied(
+        int status, string mediaType, string body, OperationOutcome outcome)
     {
         var client = Client(_ => ScriptedNodes.CreateResponse((HttpStatusCode)status, body, mediaType));
 

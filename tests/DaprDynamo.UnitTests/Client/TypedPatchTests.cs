@@ -146,7 +146,7 @@ public sealed partial class TypedPatchTests
     {
         Assert.Equal(new KeyPatch().Increment("", max: int.MaxValue).ToJson(), new KeyPatch<int?>().Increment(x => x).ToJson());
         Assert.Equal(new KeyPatch().Increment("", -1, min: 0).ToJson(), new KeyPatch<uint>().Increment(x => x, -1, min: -5).ToJson());
-        Assert.Equal(new KeyPatch().Increment("").ToJson(), new KeyPatch<decimal>().Increment(x => x).ToJson());
+        Assert.Equal(new KeyPatch().Increment("").ToJson(), new KeyPatch<double>().Increment(x => x).ToJson());
     }
 
     [Fact]
@@ -169,6 +169,17 @@ public sealed partial class TypedPatchTests
         Assert.False(Request(view, creates: false).CreatesIfMissing);
         Assert.True(Request(view.Add(x => x.Title, "Home"), creates: true).CreatesIfMissing);
         Assert.True(Request(new KeyPatch<Page>().Add(x => x, new() { Title = "Home" }), creates: true).CreatesIfMissing);
+    }
+
+    [Fact]
+    public void Increment_stays_within_a_decimal_and_needs_a_nullable_member_to_exist()
+    {
+        Assert.Equal(
+            new KeyPatch().Increment("/price", 0.5m, max: decimal.MaxValue).ToJson(),
+            new KeyPatch<Offer>().Increment(x => x.Price, 0.5m).ToJson());
+        Assert.Equal(
+            new KeyPatch().Move("/left", "/left").Increment("/left", max: int.MaxValue).ToJson(),
+            new KeyPatch<Offer>().Increment(x => x.Left).ToJson());
     }
 
     [Fact]
@@ -294,4 +305,6 @@ public sealed partial class TypedPatchTests
         [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
         public List<int> Populated { get; } = [];
     }
+
+    private sealed record Offer(decimal Price, int? Left);
 }

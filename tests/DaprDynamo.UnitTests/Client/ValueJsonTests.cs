@@ -167,9 +167,9 @@ public sealed partial class ValueJsonTests
 
     private sealed class Cart
     {
-        private readonly List<string> _items = [];
+        private readonly List<string> _lines = [];
 
-        public IReadOnlyList<string> Items => _items;
+        public IReadOnlyList<string> Items => _lines;
     }
 
     private sealed class Immutable(int[] items)

@@ -11,7 +11,7 @@ namespace DaprDynamo.UnitTests.Client;
 /// <summary>An update writes only what its function has changed, or throws. The JSON here has apostrophes for quotation marks.</summary>
 public sealed class ValueReadTests
 {
-    private const string Lines = "[{'sku':'a','count':1,'x':1},{'sku':'b','count':1,'x':2}]";
+    private const string Items = "[{'count':1,'id':'a','x':1},{'count':1,'id':'b','x':2}]";
 
     [Fact]
     public void Members_that_were_left_alone_keep_their_text_and_order() => Assert.Equal(
@@ -24,18 +24,35 @@ public sealed class ValueReadTests
     [Fact]
     public void Elements_keep_unknown_members_when_they_are_changed_moved_or_added_to()
     {
-        var result = Update<List<Line>>(lines => [new("c", 1), lines[1] with { Count = 2 }, lines[0]], Lines);
+        var result = Update<List<Item>>(items => [new(1, "c"), items[1] with { Count = 2 }, items[0]], Items);
 
-        Assert.Equal("[{'sku':'c','count':1},{'sku':'b','count':2,'x':2},{'sku':'a','count':1,'x':1}]", result);
-        Assert.Equal("[{'sku':'b','count':1,'x':2}]", Update<List<Line>>(lines => [lines[1]], Lines));
+        Assert.Equal("[{'count':1,'id':'c'},{'count':2,'id':'b','x':2},{'count':1,'id':'a','x':1}]", result);
+        Assert.Equal("[{'count':1,'id':'b','x':2},{'count':1,'id':'c'}]", Update<List<Item>>(items => [items[1], new(1, "c")], Items));
     }
 
     [Fact]
     public void List_whose_elements_cannot_be_matched_is_refused()
     {
+        const string Lines = "[{'sku':'a','count':1,'x':1},{'sku':'b','count':2,'x':2}]";
+
+        // Without an ID, no member says which element is which.
         Assert.Throws<NotSupportedException>(() => Update<List<Line>>(lines => [lines[0], new("c", 1)], Lines));
-        Assert.Throws<NotSupportedException>(() => Update<List<Line>>(lines => [lines[0]], Lines.Replace('b', 'a')));
+        Assert.Throws<NotSupportedException>(() => Update<List<Line>>(_ => [new("b", 1), new("a", 2)], Lines));
+        Assert.Throws<NotSupportedException>(() => Update<List<Item>>(items => [items[0]], Items.Replace('b', 'a')));
         Assert.Equal("[{'sku':'c','count':1}]", Update<List<Line>>(_ => [new("c", 1)], "[{'Sku':'a'}]"));
+    }
+
+    [Fact]
+    public void Object_that_may_have_moved_away_from_its_unknown_members_is_refused()
+    {
+        const string Two = "{'a':{'sku':'a','count':1,'x':1},'b':{'sku':'b','count':1,'x':2}}";
+        const string Lists = "{'a':[{'count':1,'id':'a','x':1}],'b':[]}";
+
+        Assert.Throws<NotSupportedException>(() => Update<Pair<Line>>(pair => new(pair.B, pair.A), Two));
+        Assert.Throws<NotSupportedException>(() => Update<Pair<Line?>>(pair => new(null, pair.A), Two));
+        Assert.Throws<NotSupportedException>(() => Update<Dictionary<string, Line>>(map => new() { ["c"] = map["a"] }, Two));
+        Assert.Throws<NotSupportedException>(() => Update<Pair<Item[]>>(pair => new([], [pair.A[0] with { Count = 2 }]), Lists));
+        Assert.Equal("{'a':[],'b':[{'count':1,'id':'b'}]}", Update<Pair<Item[]>>(_ => new([], [new(1, "b")]), Lists));
     }
 
     [Fact]
@@ -45,11 +62,14 @@ public sealed class ValueReadTests
     [Fact]
     public void Change_that_would_not_be_read_back_is_refused()
     {
-        Assert.Throws<NotSupportedException>(() => Update<Account>(account => account.Log(3), "{'owner':'Ann','entries':[1,2]}"));
-        Assert.Throws<NotSupportedException>(() => Update<Account>(account => account.Log(3), "{'owner':'Ann','entries':[]}"));
+        Assert.Throws<NotSupportedException>(() => Update<Ledger>(ledger => ledger.Close(), "{'entries':[1,2],'total':0}"));
+        Assert.Throws<NotSupportedException>(() => Update<Ledger>(ledger => ledger.Log(3), "{'entries':[],'total':0}"));
         Assert.Throws<NotSupportedException>(() => Update<Stack<int>>(stack => new([.. stack, 3]), "[1,2]"));
-        Assert.Equal("{'owner':'Bo','entries':[1]}", Update<Account>(account => account.Rename("Bo"), "{'owner':'Ann','entries':[1]}"));
     }
+
+    [Fact]
+    public void Getter_of_a_private_field_with_its_name_is_read_back() =>
+        Assert.Equal("{'owner':'Ann','entries':[1,2,3]}", Update<Account>(account => account.Log(3), "{'owner':'Ann','entries':[1,2]}"));
 
     [Fact]
     public void Change_of_a_member_that_was_not_read_in_its_stored_spelling_is_refused()
@@ -64,13 +84,14 @@ public sealed class ValueReadTests
 
     [Fact]
     public void Discriminator_of_a_new_type_comes_first() =>
-        Assert.Equal("{'$type':'dog','name':'a','x':1}", Update<Pet>(pet => new Dog(pet.Name), "{'name':'a','x':1}"));
+        Assert.Equal("{'kind':'dog','name':'a','x':1}", Update<Pet>(pet => new Dog(pet.Name), "{'name':'a','x':1}"));
 
     [Fact]
     public void Siblings_keep_the_unknown_members_of_all_unless_those_conflict()
     {
         Assert.Equal("{'sku':'c','count':1,'x':1,'y':2}", Update<Line>(_ => new("c", 1), "{'sku':'a','count':1,'x':1}", "{'y':2}"));
         Assert.Throws<NotSupportedException>(() => Update<Line>(line => line, "{'x':1}", "{'x':2}"));
+        Assert.Equal("{'Sku':'c'}", Update<Line>(line => line with { Sku = "c" }, "{'Sku':'a'}", "{'sku':'b'}"));
     }
 
     private static string Update<T>(Func<T, T> change, params string[] siblings) => Update(ApiJson.Options, change, siblings);
@@ -85,6 +106,11 @@ public sealed class ValueReadTests
 
     private sealed record Line(string Sku, int Count);
 
+    private sealed record Item(int Count, string Id);
+
+    private sealed record Pair<T>(T A, T B);
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
     [JsonDerivedType(typeof(Dog), "dog")]
     private record Pet(string Name);
 
@@ -97,6 +123,28 @@ public sealed class ValueReadTests
         public int Twice => Count * 2;
 
         public long Ticks => Count + Interlocked.Increment(ref _ticks);
+    }
+
+    private sealed class Ledger
+    {
+        private readonly List<int> _log = [];
+
+        public IReadOnlyList<int> Entries => _log;
+
+        public int Total { get; set; }
+
+        public Ledger Log(int entry)
+        {
+            _log.Add(entry);
+            return this;
+        }
+
+        public Ledger Close()
+        {
+            Total = 1 + _log.Sum();
+            _log.Clear();
+            return this;
+        }
     }
 
     private sealed class Account
