@@ -36,8 +36,6 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
-      - name: Dynamo__CreateCluster
-        value: WithSeedMajority
   - name: node-2
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://localhost:5082
@@ -59,8 +57,6 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
-      - name: Dynamo__CreateCluster
-        value: WithSeedMajority
   - name: node-3
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://localhost:5083
@@ -82,8 +78,6 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
-      - name: Dynamo__CreateCluster
-        value: WithSeedMajority
   - name: node-4
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://localhost:5084
@@ -105,8 +99,6 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
-      - name: Dynamo__CreateCluster
-        value: WithSeedMajority
   - name: node-5
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://localhost:5085
@@ -128,8 +120,6 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
-      - name: Dynamo__CreateCluster
-        value: WithSeedMajority
   - name: portal
     project: src/DaprDynamo.Portal/DaprDynamo.Portal.csproj
     args: --urls http://localhost:5080

@@ -27,7 +27,6 @@ common:
     Dynamo__Transport: Dapr
     Dynamo__Seeds__0: node-1
     Dynamo__Seeds__1: node-2
-    Dynamo__CreateCluster: WithSeedMajority
 apps:
   - appID: node-1
     appDirPath: ..

@@ -28,7 +28,6 @@ internal static class ProcessSettings
         variables["OTEL_TRACES_SAMPLER"] = "parentbased_always_off";
 
         AddNodeList(cluster, "Dynamo__Seeds", variables);
-        variables["Dynamo__CreateCluster"] = cluster.Nodes.Count > 1 ? "WithSeedMajority" : "IfNoneFound";
         AddAuthTokenVariables(cluster, "Dynamo", variables);
         cluster.Clients.ForEach(client => AddClient(client, variables));
         foreach (var given in cluster.Annotations.OfType<EnvironmentCallbackAnnotation>())

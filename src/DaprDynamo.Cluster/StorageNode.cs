@@ -315,7 +315,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var setting = membership switch
         {
             { ReplacedNodeId: not null } => "'Dynamo:Replaces' is set",
-            { Creation: not ClusterCreation.IfNoneFound } => $"'Dynamo:CreateCluster' is {membership.Creation}",
+            { Creation: ClusterCreation.Never } => "'Dynamo:CreateCluster' is Never",
             _ => null,
         };
         if (setting is not null && membership.Discovery.IsStandalone)

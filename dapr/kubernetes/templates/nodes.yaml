@@ -119,8 +119,9 @@ spec:
             {{- if $.Values.tokens.anonymousClients }}
             {{- $_ := set $settings "AllowAnonymous" true }}
             {{- end }}
-            {{- if gt (int $.Values.nodes.count) 1 }}
-            {{- $_ := set $settings "CreateCluster" "WithSeedMajority" }}
+            {{- if eq (int $.Values.nodes.count) 1 }}
+            {{- /* The headless service is a seed too, and no second node will appear behind it. */}}
+            {{- $_ := set $settings "CreateCluster" "IfNoneFound" }}
             {{- end }}
             {{- if $throughDapr }}
             {{- range $seed := until (min 3 $.Values.nodes.count | int) }}

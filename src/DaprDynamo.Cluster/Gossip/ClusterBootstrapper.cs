@@ -134,9 +134,12 @@ internal sealed class ClusterBootstrapper(
         return node.Members.Options.Creation switch
         {
             ClusterCreation.Never => Approval.Denied("Dynamo:CreateCluster is Never, so this node waits for a member."),
+
+            // A registry remembers a cluster that is down.
+            _ when node.Members.Options.Discovery is IBootstrapRegistry => Approval.Granted,
             ClusterCreation.WithSeedMajority when !hasEnoughNodes || !hasMajority => Approval.Denied(
-                $"Dynamo:CreateCluster is WithSeedMajority, so this node waits for a member, or for {needed} seeds without a cluster, "
-                + "including most of those that are listed individually."),
+                $"This node waits for a member, or for {needed} seeds without a cluster, including most of those that are listed "
+                + "individually. For a cluster of one node, remove Dynamo:Seeds."),
             _ => Approval.Granted,
         };
 

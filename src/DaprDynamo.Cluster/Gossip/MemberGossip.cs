@@ -143,7 +143,7 @@ internal sealed class MemberGossip(
     internal PeerResponse Respond(FindCluster request) => node.Members switch
     {
         { OlderClusterSeed: { } seed } members when !members.Current.MemberIds.Contains(request.Self.NodeId) => new PeerFailure(
-            PeerFailureKind.Refused, $"{node.SelfId} belongs to a second cluster. Its seed {seed} is a member of an older one."),
+            PeerFailureKind.Refused, $"{node.SelfId} belongs to a second cluster: {seed} is a member of an older one."),
         { ClusterId: { } clusterId } members => new MembersSynced(clusterId, [.. members.Current.Members.Values], []),
         _ => bootstrapper.Respond(request),
     };

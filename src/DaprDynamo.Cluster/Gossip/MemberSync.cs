@@ -30,6 +30,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
 
         if (request.ClusterId != clusterId)
         {
+            await StopIfClaimedByOlderClusterAsync(request, clusterId);
             node.Alerts.Warn(
                 $"cluster of {request.SenderId}",
                 $"{request.SenderId} belongs to a different cluster with the same name (its cluster ID is {request.ClusterId}, "
@@ -156,6 +157,16 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
 
         await MergeAsync(theirs.Records);
         return true;
+    }
+
+    /// <summary>A node that has lost its disk, and has no seeds to ask, learns of its cluster only when a member calls it.</summary>
+    private Task StopIfClaimedByOlderClusterAsync(SyncMembers request, string clusterId)
+    {
+        var listsThisNode = request.Versions.Any(version => version.NodeId == node.SelfId);
+        return node.Members is { Options.Discovery.IsStandalone: true, SeedCheck: { OlderClusterSeeds.IsEmpty: true } check }
+            && listsThisNode && check.IsOlder(request.ClusterId, clusterId, listsThisNode)
+                ? node.Members.SetSeedCheckAsync(check with { OlderClusterSeeds = check.OlderClusterSeeds.Add(request.SenderId) })
+                : Task.CompletedTask;
     }
 
     private async Task MergeAsync(ImmutableArray<MemberRecord> received)

@@ -27,7 +27,7 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
     /// <summary>Null if the seeds do not keep the node from serving clients.</summary>
     internal string? NotServingReason => node.Members.OlderClusterSeed switch
     {
-        { } seed => $"{node.SelfId} belongs to a second cluster: its seed {seed} is a member of an older one. "
+        { } seed => $"{node.SelfId} belongs to a second cluster: {seed} is a member of an older one. "
             + "Run 'daprdynamo status' to see how to save its writes and rejoin.",
         _ => _awaitsFirstPass ? "The node is asking its seeds for their cluster." : null,
     };
@@ -103,8 +103,6 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
         return notLookedUp.Union(reporting.Concat(unresponsive).Select(static pair => pair.Seed.Name));
     }
 
-    /// <summary>A cluster that lists this cluster's creator knew it with an earlier disk. That holds even if a clock was wrong.</summary>
-    private bool IsOlder(MembersSynced other, SeedCheck check) => other.ClusterId != node.Members.ClusterId
-        && (ClusterIds.IsOlder(other.ClusterId, node.Members.ClusterId!)
-            || (check.HasCreatedCluster && other.Records.Any(record => record.NodeId == node.SelfId)));
+    private bool IsOlder(MembersSynced other, SeedCheck check) =>
+        check.IsOlder(other.ClusterId, node.Members.ClusterId!, listsThisNode: other.Records.Any(record => record.NodeId == node.SelfId));
 }

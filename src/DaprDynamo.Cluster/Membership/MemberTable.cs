@@ -89,10 +89,11 @@ internal sealed class MemberTable : IMembership
     internal SeedCheck? SeedCheck => _seedCheck;
 
     /// <summary>
-    /// The name of a seed whose older cluster keeps this node from serving; null for none. A node that is started without seeds serves, so
-    /// that its writes can be saved.
+    /// The name of a node whose older cluster keeps this one from serving; null for none. A node without seeds that may create a cluster
+    /// in any case serves, so that an operator can save its writes.
     /// </summary>
-    internal string? OlderClusterSeed => _seedCheck?.OlderClusterSeeds.Min is { } seed && !Options.Discovery.IsStandalone ? seed : null;
+    internal string? OlderClusterSeed =>
+        Options is { Discovery.IsStandalone: true, Creation: ClusterCreation.IfNoneFound } ? null : _seedCheck?.OlderClusterSeeds.Min;
 
     /// <summary>Loads the membership that the previous run persisted.</summary>
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>

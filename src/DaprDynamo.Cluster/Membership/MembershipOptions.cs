@@ -27,7 +27,7 @@ public sealed record MembershipOptions
     public IDiscovery Discovery { get; init; } = FixedSeeds.None;
 
     /// <summary>When the node may create a cluster instead of joining one.</summary>
-    public ClusterCreation Creation { get; init; }
+    public ClusterCreation Creation { get; init; } = ClusterCreation.WithSeedMajority;
 
     /// <summary>The ID of the dead member whose tokens this node takes over when it joins; null for an ordinary join.</summary>
     public string? ReplacedNodeId { get; init; }

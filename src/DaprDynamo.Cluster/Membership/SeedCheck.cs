@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>
 /// What a node knows of its seeds' clusters, from the moment at which it creates or joins a cluster until all seeds have confirmed that
 /// cluster. A seed that was down at that moment may belong to an older one, which holds the real data. The check then ends permanently, so
-/// that a forgotten data directory at a seed's address cannot stop an established cluster.
+/// that a forgotten data directory at a seed's address cannot stop an established cluster. Without seeds, it never ends, and a member of
+/// another cluster that calls this node by its ID takes the place of a seed.
 /// </summary>
 /// <param name="HasCreatedCluster">Whether this node has created its cluster, with its current data directory.</param>
 /// <param name="ConfirmedNames">The names of the seeds that have reported this node's cluster.</param>
@@ -29,6 +31,10 @@ internal sealed record SeedCheck(
         var confirmedNames = Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadString()).ToList();
         return new(hasCreatedCluster, NoNames.Union(confirmedNames), NoNames.Union(olderClusterSeeds));
     }
+
+    /// <summary>A cluster that lists this cluster's creator knew it with an earlier disk. That holds even if a clock was wrong.</summary>
+    internal bool IsOlder(string otherClusterId, string ownClusterId, bool listsThisNode) =>
+        otherClusterId != ownClusterId && (ClusterIds.IsOlder(otherClusterId, ownClusterId) || (HasCreatedCluster && listsThisNode));
 
     internal void Write(BinaryWriter writer)
     {

@@ -29,7 +29,7 @@ public static class ClusterProblemKinds
     /// <remarks>Clients that use it fail, or write to a second cluster. Stop it, and empty its data directory.</remarks>
     public const string RemovedMemberRunning = "removed-member-running";
 
-    /// <summary>The node has created or joined a second cluster while its seeds were down, and has stopped serving.</summary>
+    /// <summary>The node has created or joined a second cluster because it did not find its own, and has stopped serving.</summary>
     /// <remarks>
     /// Its writes are intact, but the older cluster lacks them. Find out which cluster has your data before you erase anything.
     /// </remarks>

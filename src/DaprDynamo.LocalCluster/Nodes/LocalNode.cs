@@ -114,12 +114,7 @@ internal sealed class LocalNode : IAsyncDisposable
         Storage = options.DataDirectory is null ? StorageKind.Memory : StorageKind.Sqlite,
         DataDirectory = options.FolderOf(entry.Number),
         Seeds = [.. seeds.Select(seed => $"{seed.Id}={options.AddressOf(seed.Number)}")],
-        Settings = new Dictionary<string, string?>
-        {
-            [InProcessNodeOptions.KeyOf(nameof(NodeOptions.Zone))] = entry.Zone,
-            [InProcessNodeOptions.KeyOf(nameof(NodeOptions.CreateCluster))] =
-                (seeds.Any(seed => seed != entry) ? CreationKind.WithSeedMajority : CreationKind.IfNoneFound).ToString(),
-        },
+        Settings = new Dictionary<string, string?> { [InProcessNodeOptions.KeyOf(nameof(NodeOptions.Zone))] = entry.Zone },
         ConfigureDefaults = static defaults =>
         {
             defaults.MinimumLogLevel = LogEventLevel.Warning;

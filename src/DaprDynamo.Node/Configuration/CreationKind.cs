@@ -4,12 +4,15 @@ namespace DaprDynamo.Node.Configuration;
 public enum CreationKind
 {
     /// <summary>
-    /// If it finds no cluster. The first node of the seed list waits only ten seconds for seeds that do not respond, and a node without
-    /// seeds does not wait.
+    /// If it finds no cluster, even if that is only because its seeds are down. The first node of the seed list waits ten seconds for them.
+    /// Without seeds, the node serves even beside an older cluster.
     /// </summary>
     IfNoneFound,
 
-    /// <summary>Only if a majority of its seeds, and at least two nodes, report that they have no cluster either.</summary>
+    /// <summary>
+    /// If a majority of its seeds, and at least two nodes, report that they have no cluster either. A node without seeds does not wait, and
+    /// with Consul, Consul decides.
+    /// </summary>
     WithSeedMajority,
 
     /// <summary>The node only joins an existing cluster.</summary>

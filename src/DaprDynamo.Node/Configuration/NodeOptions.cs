@@ -51,7 +51,7 @@ public sealed record NodeOptions : IValidatableObject
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
     /// <summary>When a node with an empty data directory may create a cluster.</summary>
-    public CreationKind CreateCluster { get; init; } = CreationKind.IfNoneFound;
+    public CreationKind CreateCluster { get; init; } = CreationKind.WithSeedMajority;
 
     /// <summary>
     /// Address of the Consul agent, as <c>http://host:port</c>. If empty, the node uses <c>CONSUL_HTTP_ADDR</c>, or else the agent on this

@@ -76,12 +76,6 @@ internal static class NodeOptionsRules
             yield return CreateValidationError(nameof(options.Seeds), "remove the seeds, because they are not used with Consul discovery");
         }
 
-        if (options is { Discovery: DiscoveryKind.Consul, CreateCluster: CreationKind.WithSeedMajority })
-        {
-            yield return CreateValidationError(nameof(options.CreateCluster),
-                "remove this setting, because Consul discovery has no seeds: Consul itself lets only one node create the cluster");
-        }
-
         if (options.ConsulAddress.Length > 0 && !HostAddress.TryParse(options.ConsulAddress, out _))
         {
             yield return CreateValidationError(nameof(options.ConsulAddress),

@@ -46,14 +46,14 @@ internal static class DataRules
 
     private static ClusterProblem? FindSecondCluster(NodeFacts facts) => facts.OlderClusterSeed is not { } seed ? null : Create(
         SecondCluster, Critical, facts.NodeId, "In a second cluster",
-        detail: $"{facts.NodeId} started empty while its seed {seed} was down, and that seed belongs to an older cluster.",
+        detail: $"{facts.NodeId} started empty without finding {seed}, which belongs to an older cluster.",
         impact: "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
         [
             new("First find out which cluster has your data."),
-            new("If the older one is obsolete, remove its nodes from the seeds."),
-            Run("Otherwise keep clients away, restart all nodes of this cluster without Dynamo:Seeds or Consul, and run {0} with "
-                + "only their --address.", "backup FILE"),
-            Run("Then start them all with their usual settings and empty data directories, and run {0}.", "restore FILE"),
+            new("If the older one is obsolete, remove its nodes from the seeds. Without seeds, set Dynamo:CreateCluster=IfNoneFound."),
+            Run("Otherwise keep clients away, restart all nodes of this cluster with Dynamo:CreateCluster=IfNoneFound and without "
+                + "Dynamo:Seeds or Consul, and run {0} with only their --address.", "backup FILE"),
+            Run("Then start them all with seeds or Consul and empty data directories, and run {0}.", "restore FILE"),
         ]);
 
     private static ClusterProblem? FindDuplicate(NodeFacts facts) => facts.Duplicate is not { } duplicate ? null : Create(

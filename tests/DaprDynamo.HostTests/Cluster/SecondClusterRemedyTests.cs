@@ -20,23 +20,24 @@ public sealed class SecondClusterRemedyTests
         var api = new KeyApi(cluster.Http, cluster[1].Address);
         var seeds = cluster.Nodes.Values.Index()
             .ToDictionary(static node => $"Dynamo:Seeds:{node.Index}", static string? (node) => node.Item.Address.ToString());
-        var noSeeds = seeds.Keys.ToDictionary(static name => name, static string? (_) => null);
+        var alone = seeds.Keys.ToDictionary(static name => name, static string? (_) => null);
+        alone["Dynamo:CreateCluster"] = "IfNoneFound";
         using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, string.Join(',', seeds.Values)));
         var backup = Path.Combine(tool.Folder, "second.backup");
         (await api.PostAsync("old", "1")).ShouldBe(201);
 
-        // Without seeds, the node need not wait ten seconds for them.
-        await RestartAsync(withEmptyDisk: true, noSeeds);
+        await RestartAsync(withEmptyDisk: true, alone);
         await cluster[1].WaitUntilReadyAsync();
         (await api.PostAsync("new", "2")).ShouldBe(201);
-        await RestartAsync(withEmptyDisk: false, seeds);
+        await RestartAsync(withEmptyDisk: false, new() { ["Dynamo:CreateCluster"] = null });
 
+        await Poll.ForValueAsync(() => api.GetAsync("new"), static response => response.Status == 503, "The node keeps serving.");
         var problem = await tool.WaitForProblemAsync(ClusterProblemKinds.SecondCluster);
         Assert.Equal("node-1", problem.GetProperty("nodeIds")[0].GetString());
         (await api.GetAsync("old")).ShouldBe(503);
         (await tool.RunAsync("get", "old")).ShouldSucceed();
 
-        await RestartAsync(withEmptyDisk: false, noSeeds);
+        await RestartAsync(withEmptyDisk: false, alone);
         await cluster[1].WaitUntilReadyAsync();
         (await tool.RunAsync("backup", backup, "--address", cluster[1].Address.ToString())).ShouldSucceed();
         await RestartAsync(withEmptyDisk: true, seeds);
@@ -53,13 +54,23 @@ public sealed class SecondClusterRemedyTests
         }
     }
 
-    [Theory]
-    [InlineData("WithSeedMajority")]
-    [InlineData("Never")]
-    public async Task Safe_setting_needs_seeds_only_with_an_empty_data_directory(string creation)
+    [Fact]
+    public async Task First_seed_waits_for_a_majority_of_the_seeds_by_default()
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:Seeds:0"] = "node-1=http://127.0.0.1:1",
+            ["Dynamo:Seeds:1"] = "node-2=http://127.0.0.1:2",
+        });
+
+        await Poll.UntilAsync(() => node.Output(100).Contains("2 seeds", StringComparison.Ordinal), () => node.Output(100));
+    }
+
+    [Fact]
+    public async Task Node_that_never_creates_a_cluster_needs_seeds_only_with_an_empty_data_directory()
     {
         await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
-        var settings = new Dictionary<string, string?> { ["Dynamo:CreateCluster"] = creation };
+        var settings = new Dictionary<string, string?> { ["Dynamo:CreateCluster"] = "Never" };
         await cluster.StopAsync("node-1");
 
         var member = await cluster.RestartAsync("node-1", withEmptyDisk: false, settings);

@@ -59,6 +59,7 @@ public sealed class SeedMismatchTests
             ["Dynamo:Seeds:0"] = $"node-3={address}",
             ["Dynamo:Seeds:1"] = "http://127.0.0.1:1",
             ["Dynamo:Seeds:2"] = "http://127.0.0.1:2",
+            ["Dynamo:CreateCluster"] = "IfNoneFound",
         });
 
         await Poll.UntilAsync(

@@ -30,6 +30,7 @@ public class NodeIdentityTests
         {
             ["urls"] = $"http://localhost:{port}",
             ["Dynamo:Seeds:0"] = $"http://127.0.0.1:{port}",
+            ["Dynamo:CreateCluster"] = "IfNoneFound",
         });
 
         MembersResponse? members = null;

@@ -127,6 +127,24 @@ public class SecondClusterTests
         Assert.All(members, member => Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(member).Versions)));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-400)]
+    public void Founder_without_seeds_stops_for_good_once_its_older_cluster_calls(int clockSkewDays)
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(new(), FixedSeeds.None, SeedsOf("node-2", [1]), SeedsOf("node-3", [1]));
+        scenario.Cluster.Nodes.ToList().ForEach(static node => node.Creation = ClusterCreation.WithSeedMajority);
+        var (founder, members) = CreateSecondCluster(scenario, TimeSpan.FromDays(clockSkewDays));
+
+        StartAndWait(scenario, members);
+        AssertStopped(scenario, founder);
+        Assert.All(members, member => Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(member).Versions)));
+
+        scenario.Cluster.Nodes.ToList().ForEach(static node => node.Crash());
+        StartAndWait(scenario, [founder]);
+        AssertStopped(scenario, founder);
+    }
+
     [Fact]
     public void Creator_that_was_down_when_the_older_cluster_returned_never_serves()
     {

@@ -57,8 +57,8 @@ public sealed class ChartTests
     }
 
     [Theory]
-    [InlineData("nodes.count=5", "WithSeedMajority", 3)]
-    [InlineData("nodes.count=1", null, 1)]
+    [InlineData("nodes.count=5", null, 3)]
+    [InlineData("nodes.count=1", "IfNoneFound", 1)]
     public async Task Empty_pods_need_a_majority_of_named_seeds_to_create_a_cluster(string value, string? creation, int namedCount)
     {
         var chart = await RenderedChart.RenderAsync(value);
