@@ -37,16 +37,23 @@ internal sealed class CertificateFile(IConfigurationSection settings, string con
         }
     }
 
-    /// <summary>Reads the certificate to replace one that works. It rejects a certificate that every peer would reject.</summary>
-    /// <inheritdoc cref="Read" path="/returns"/>
-    internal (SslStreamCertificateContext? Certificate, string? Error) ReadRenewal()
+    /// <summary>Reads the certificate to replace one that works. It rejects a certificate that every peer would reject now.</summary>
+    /// <returns>Either the certificate, or why it cannot be used. If that is because it is not valid yet, also when it will be.</returns>
+    internal (SslStreamCertificateContext? Certificate, string? Error, DateTimeOffset? ValidFrom) ReadRenewal(DateTimeOffset now)
     {
-        var result = Read();
-        return result.Certificate?.TargetCertificate switch
+        var (certificate, error) = Read();
+        if (certificate is not { TargetCertificate: var own })
         {
-            { } own when own.NotAfter.ToUniversalTime() < DateTime.UtcNow => (null, $"'{_path}' has expired"),
-            { } own when !AllowsServers(own) => (null, $"'{_path}' does not allow server authentication"),
-            _ => result,
+            return (null, error, null);
+        }
+
+        var validFrom = certificate.IntermediateCertificates.Append(own).Max(static each => each.NotBefore.ToUniversalTime());
+        return own switch
+        {
+            _ when own.NotAfter.ToUniversalTime() < now => (null, $"'{_path}' has expired", null),
+            _ when !AllowsServers(own) => (null, $"'{_path}' does not allow server authentication", null),
+            _ when validFrom > now => (null, $"'{_path}' is not valid until {validFrom:u}, and takes effect then", validFrom),
+            _ => (certificate, null, null),
         };
     }
 

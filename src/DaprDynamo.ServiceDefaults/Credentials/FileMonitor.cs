@@ -13,6 +13,9 @@ public interface IReloadable
     /// <summary>What the files hold, for the log: a plural such as "tokens".</summary>
     string Description { get; }
 
+    /// <summary>Whether the files must be read again although they have not changed, because their content has become valid.</summary>
+    bool IsReloadDue => false;
+
     IEnumerable<string> ListFiles();
 
     /// <summary>Reads the files, and starts to use their content.</summary>
@@ -85,7 +88,7 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
         var digest = DigestOf(monitored.Credential);
         var isStable = digest == monitored.LastDigest;
         monitored.LastDigest = digest;
-        if (!isStable || digest == monitored.LoadedDigest)
+        if (!isStable || (digest == monitored.LoadedDigest && !monitored.Credential.IsReloadDue))
         {
             return;
         }

@@ -16,14 +16,17 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
     internal const string Section = "Kestrel";
 
     private readonly ConcurrentDictionary<string, CertificateLifetime> _fromStoreBySection = new(StringComparer.Ordinal);
+    private readonly TimeProvider _time;
     private volatile ImmutableList<Entry> _entries;
     private volatile string? _fileError;
+    private DateTimeOffset? _nextValidFrom;
 
     /// <summary>Reads the certificates that Kestrel's settings name. Kestrel itself reports a certificate that it cannot load.</summary>
-    public RenewedCertificates(IConfiguration configuration, IHostEnvironment environment)
+    public RenewedCertificates(IConfiguration configuration, IHostEnvironment environment, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         ArgumentNullException.ThrowIfNull(environment);
+        _time = time;
         _entries =
         [
             .. from settings in FindCertificateSettings(configuration.GetSection(Section))
@@ -35,6 +38,8 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
     }
 
     string IReloadable.Description => "TLS certificates";
+
+    bool IReloadable.IsReloadDue => _nextValidFrom <= _time.GetUtcNow();
 
     string? ICertificateSource.FileError => _fileError;
 
@@ -74,7 +79,8 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
 
     string? IReloadable.Reload()
     {
-        var results = _entries.Select(static entry => (Entry: entry, Read: entry.File.ReadRenewal())).ToList();
+        var results = _entries.Select(entry => (Entry: entry, Read: entry.File.ReadRenewal(_time.GetUtcNow()))).ToList();
+        _nextValidFrom = results.Min(static each => each.Read.ValidFrom);
         _entries = [.. results.Select(static each => each.Entry with { Current = each.Read.Certificate ?? each.Entry.Current })];
         _fileError = results.Select(static each => each.Read.Error).FirstOrDefault(static error => error is not null);
         return _fileError;

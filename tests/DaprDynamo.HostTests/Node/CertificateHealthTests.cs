@@ -2,13 +2,16 @@ using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.ServiceDefaults;
 using DaprDynamo.HttpApi.Health;
+using DaprDynamo.Node.Hosting;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit;
+using Microsoft.Extensions.Time.Testing;
 using Settings = System.Collections.Generic.Dictionary<string, string?>;
+using Xunit;
 
 namespace DaprDynamo.HostTests.Node;
 
@@ -49,6 +52,27 @@ public sealed class CertificateHealthTests : IDisposable
         Assert.Equal(
             ["CONSUL_CACERT", "CONSUL_CLIENT_CERT", AuthoritySetting, "Kestrel:Endpoints:Peer:Certificate"],
             metrics["dynamo_certificate_expiry_seconds"].Select(sample => sample.Labels["setting"]).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Renewal_that_is_not_valid_yet_takes_effect_when_it_is()
+    {
+        var files = new TestCertificateAuthority("cluster", _folder);
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using var node = await TestNode.StartAsync(files.CreatePeerSettings(), services => services.AddSingleton(
+            provider => ActivatorUtilities.CreateInstance<RenewedCertificates>(provider, time)));
+        ICertificateSource certificates = node.Host.Services.GetRequiredService<RenewedCertificates>();
+        var first = Served();
+
+        _ = new TestCertificateAuthority("cluster", _folder, ageDays: -1);
+        await Poll.UntilAsync(() => certificates.FileError is not null || Served() != first, () => node.Output(100));
+        Assert.Equal(first, Served());
+
+        time.Advance(TimeSpan.FromHours(25));
+        await Poll.UntilAsync(() => Served() != first, () => node.Output(100));
+
+        string Served() => node.Host.Services.GetRequiredService<PeerEndpoint>().Certificate!.TargetCertificate.Thumbprint;
     }
 
     [Fact]

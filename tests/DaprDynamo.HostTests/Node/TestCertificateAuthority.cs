@@ -19,7 +19,7 @@ internal sealed class TestCertificateAuthority
         }
 
         var from = DateTimeOffset.UtcNow.AddDays(-ageDays);
-        var to = DateTimeOffset.UtcNow.AddDays(1);
+        var to = DateTimeOffset.UtcNow.AddDays(Math.Max(1, 1 - ageDays));
         using var authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var authority = new CertificateRequest($"CN={name}", authorityKey, HashAlgorithmName.SHA256);
         authority.CertificateExtensions.Add(
