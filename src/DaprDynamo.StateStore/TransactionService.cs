@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.StateStore.Components;
+using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
 using DaprDynamo.StateStore.Workflows;
@@ -16,7 +17,15 @@ internal sealed class TransactionService(
 {
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
     {
-        var (client, outbox, packsWorkflows) = components.Of(context);
+        var component = components.Of(context);
+        if (component.IsEncrypted && request.Operations.Any(IsSetOfStateApi))
+        {
+            throw StateErrors.InvalidRequest(
+                $"Dapr corrupts the values of a transaction if a component has '{ClusterSettings.EncryptionKeyName}'. Save them without "
+                + $"a transaction, or use a component with another name and no encryption.{StateTransaction.NoEffect}");
+        }
+
+        var (client, outbox, packsWorkflows) = component;
         var operations = outbox.Move(request).Operations;
         var (deadline, cancelled) = (context.Deadline, context.CancellationToken);
         var runner = new TransactionRunner(client, recent, packsWorkflows, SendAsync);
@@ -35,4 +44,8 @@ internal sealed class TransactionService(
         Task SendAsync(List<StateWrite> writes) =>
             settlement.RunAsync(writes, deadline, end => StateTransaction.ExecuteAsync(client, writes, end, cancelled), cancelled);
     }
+
+    /// <summary>Dapr does not encrypt the state of actors and workflows, so their transactions are intact.</summary>
+    private static bool IsSetOfStateApi(TransactOperation operation) =>
+        operation.Set is { } set && DaprKey.Parse(set.Key) is null or ApplicationKey;
 }

@@ -96,7 +96,8 @@ internal sealed partial class ComponentRegistry(
         var component = _components.GetValueOrDefault(name) ?? throw StateErrors.Misconfigured(
             $"The state store has no settings for the component '{name}'. Restart the sidecar, so that it sends them again.");
         connection.RecordUse(name);
-        return new(component.Client.Keys, new(component.Saved.Settings.OutboxKeyPrefix), component.Saved.PacksWorkflows);
+        var saved = component.Saved;
+        return new(component.Client.Keys, new(saved.Settings.OutboxKeyPrefix), saved.PacksWorkflows) { IsEncrypted = saved.IsEncrypted };
     }
 
     internal bool IsActorStore(string name) => _components.GetValueOrDefault(name)?.Saved.IsActorStore ?? false;
@@ -125,10 +126,12 @@ internal sealed partial class ComponentRegistry(
             var (chosen, client) = current is null
                 ? (settings, CreateClient(settings, probes.New.Members))
                 : await ChooseSettingsAsync(current, settings, probes, otherSidecars, connection, cancellationToken);
+            var isShared = otherSidecars.Count > 0 || connections.FindUsersOf(name).Any(user => user != connection);
             var saved = new SavedComponent(name, chosen, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar])
             {
                 IsActorStore = isActorStore || IsActorStore(name),
                 PacksWorkflows = packsWorkflows ?? current?.Saved.PacksWorkflows ?? false,
+                IsEncrypted = entries.IsEncrypted || (isShared && current is { Saved.IsEncrypted: true }),
             };
             Save(new Component(saved, client));
             connection.RecordUse(name);

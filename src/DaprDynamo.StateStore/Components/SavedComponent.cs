@@ -13,10 +13,12 @@ namespace DaprDynamo.StateStore.Components;
 /// <param name="Members">The nodes to fail over to after a restart; null if they are unknown, as in a file of release 0.3.0.</param>
 /// <param name="IsActorStore">Whether any sidecar has initialized the component for actors and workflows.</param>
 /// <param name="PacksWorkflows">Whether new workflows are packed. Both layouts serve all sidecars, so the latest Init decides.</param>
+/// <param name="IsEncrypted">Whether a sidecar that may still run encrypts the values of the state API.</param>
 internal sealed record SavedComponent(
     string Name,
     ClusterSettings Settings,
     IReadOnlyList<SidecarProcess> Sidecars,
     ClusterMembers? Members = null,
     bool IsActorStore = false,
-    bool PacksWorkflows = false);
+    bool PacksWorkflows = false,
+    bool IsEncrypted = false);

@@ -5,7 +5,11 @@ namespace DaprDynamo.StateStore.Configuration;
 /// <summary>The entries of a component file. Only the settings must be the same for all sidecars that use its name.</summary>
 /// <param name="InitWait">How long Init may wait for a node.</param>
 /// <param name="PacksWorkflows">Null if the file is not for workflows, and chooses no layout.</param>
-internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitWait, bool IsActorStore, bool? PacksWorkflows);
+internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitWait, bool IsActorStore, bool? PacksWorkflows)
+{
+    /// <summary>Whether the sidecar encrypts the values of the state API.</summary>
+    internal bool IsEncrypted { get; init; }
+}
 
 /// <summary>The cluster that a component file names. Two files with equal settings can share one client.</summary>
 /// <param name="Nodes">The nodes' URLs, normalized, sorted and separated by commas.</param>
@@ -14,6 +18,7 @@ internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitW
 internal sealed record ClusterSettings(string Nodes, string? ApiToken, string OutboxKeyPrefix = "")
 {
     internal const string OutboxKeyPrefixName = "outboxKeyPrefix";
+    internal const string EncryptionKeyName = "primaryEncryptionKey";
     internal const string PackedLayout = "packed";
     internal const string UnpackedLayout = "unpacked";
     private const string LayoutName = "workflowLayout";
@@ -28,7 +33,7 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
     // The sidecar applies these entries itself, but passes them to the component too.
     private static readonly string[] SidecarNames =
     [
-        "keyPrefix", "primaryEncryptionKey", "secondaryEncryptionKey", ActorStoreName,
+        "keyPrefix", EncryptionKeyName, "secondaryEncryptionKey", ActorStoreName,
         "outboxPublishPubsub", "outboxPublishTopic", "outboxPubsub", "outboxDiscardWhenMissingState",
     ];
 
@@ -58,7 +63,10 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
         var isActorStore = DaprSpellingsOfTrue.Contains(entries.GetValueOrDefault(ActorStoreName, ""), NameComparer);
         var initWait = ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0"));
         var layout = entries.GetValueOrDefault(LayoutName) ?? (isActorStore ? UnpackedLayout : null);
-        return new(new(nodes, token, outboxKeyPrefix), initWait, isActorStore, layout is null ? null : IsPacked(layout));
+        return new(new(nodes, token, outboxKeyPrefix), initWait, isActorStore, layout is null ? null : IsPacked(layout))
+        {
+            IsEncrypted = entries.GetValueOrDefault(EncryptionKeyName, "").Length > 0,
+        };
     }
 
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>

@@ -1,5 +1,6 @@
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.TestKit.Processes;
 using Google.Protobuf;
 using Grpc.Core;
 using Xunit;
@@ -34,6 +35,30 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
         await _sidecar.TransactAsync(Delete(_a), Delete(_b));
 
         Assert.Equal((null, null, null), await ReadAllAsync());
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Component_with_an_encryption_key_takes_only_transactions_that_Dapr_leaves_intact()
+    {
+        using var folder = new TempFolder();
+        var entries = new Dictionary<string, string> { ["nodes"] = cluster.NodeAddress.ToString(), ["primaryEncryptionKey"] = "key" };
+        await using (var first = await TestStateStore.StartAsync(folder.Path))
+        {
+            using var initializing = first.Connect();
+            await initializing.Grpc.InitAsync(new() { Metadata = new() { Entries = { entries } } });
+        }
+
+        // A sidecar does not repeat Init after the state store has restarted.
+        await using var store = await TestStateStore.StartAsync(folder.Path);
+        using var sidecar = store.Connect();
+        await _sidecar.SetAsync(_c, "0");
+
+        await AssertFailsAsync(sidecar.TransactAsync(Delete(_c), Set(_a, "1")), 400, "primaryEncryptionKey");
+        Assert.Equal((null, null, "0"), await ReadAllAsync());
+
+        await sidecar.TransactAsync(Delete(_c), Set($"{_a}||ann||cart", "1"));
+        Assert.Equal((null, "1"), (await _sidecar.ReadAsync(_c), await _sidecar.ReadAsync($"{_a}||ann||cart")));
     }
 
     [Fact]
