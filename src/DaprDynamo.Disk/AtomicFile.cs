@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace DaprDynamo.Disk;
 
 /// <summary>Replaces a file so that a crash leaves either the earlier or the new content, and a failure leaves the earlier.</summary>
@@ -10,12 +12,21 @@ public static class AtomicFile
     public static void Write(
         string path, string temporaryPath, ReadOnlySpan<byte> content, FileAudience audience = FileAudience.OwnerAndGrantedGroup)
     {
+        var bytes = content.ToArray();
+        Write(path, temporaryPath, _ => bytes, audience);
+    }
+
+    /// <summary>Writes a small file whose content depends on the new file itself.</summary>
+    internal static void Write(
+        string path, string temporaryPath, Func<SafeFileHandle, byte[]> contentOf,
+        FileAudience audience = FileAudience.OwnerAndGrantedGroup)
+    {
         File.Delete(temporaryPath);
         try
         {
             using (var file = PrivateFiles.Open(temporaryPath, FileMode.CreateNew, FileAccess.Write, FileShare.None, audience, path))
             {
-                file.Write(content);
+                file.Write(contentOf(file.SafeFileHandle));
                 DiskSync.FlushIfSupported(file.SafeFileHandle);
             }
 

@@ -8,6 +8,9 @@ internal static partial class Libc
 {
     private const int MaxRetriesAfterEintr = 1000;
     private const int MacFullFsyncCommand = 51;
+    private const int AtEmptyPath = 0x1000;
+    private const uint StatxInode = 0x100;
+    private const uint StatxBirthTime = 0x800;
 
     // O_RDONLY | O_CLOEXEC
     private static readonly int ReadOnlyFlags = OperatingSystem.IsLinux() ? 0x80000 : 0x1000000;
@@ -19,6 +22,15 @@ internal static partial class Libc
     public static int FullFsync(SafeFileHandle file) => Call(static file => CallFcntl(file, MacFullFsyncCommand), file);
 
     public static int Link(string path, string newPath) => Call(path => CallLink(path, newPath), path);
+
+    /// <summary>Reads a file's inode and birth time. Only Linux has this function.</summary>
+    public static int Statx(SafeFileHandle file, out FileStatus status)
+    {
+        FileStatus read = default;
+        var error = Call(file => CallStatx(file, "", AtEmptyPath, StatxInode | StatxBirthTime, out read), file);
+        status = read;
+        return error;
+    }
 
     /// <summary>Opens a directory, which .NET's own methods refuse to do.</summary>
     public static int OpenDirectory(string path, out SafeFileHandle directory)
@@ -66,4 +78,26 @@ internal static partial class Libc
 
     [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int CallLink(string path, string newPath);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int CallStatx(SafeFileHandle file, string path, int flags, uint mask, out FileStatus status);
+
+    /// <summary>A part of <c>struct statx</c>, which has the same layout on every architecture.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    internal readonly struct FileStatus
+    {
+        [FieldOffset(0)]
+        public readonly uint Mask;
+
+        [FieldOffset(32)]
+        public readonly ulong Inode;
+
+        [FieldOffset(80)]
+        public readonly long BirthSeconds;
+
+        [FieldOffset(88)]
+        public readonly uint BirthNanoseconds;
+
+        public bool HasBirthTime => (Mask & StatxBirthTime) != 0;
+    }
 }

@@ -69,6 +69,9 @@ internal sealed class RunningNode(
     /// <summary>The <see cref="RestoreMarker"/> files that existed at the start. A later one is meant for the next start.</summary>
     internal IReadOnlyList<string> RestoreMarkerPaths { get; private set; } = [];
 
+    /// <summary>Whether the data directory showed at the start that it was restored from a copy.</summary>
+    internal bool IsRestored { get; private set; }
+
     internal bool IsRunning => _node is not null;
 
     /// <summary>The node's local view of the cluster membership.</summary>
@@ -102,7 +105,13 @@ internal sealed class RunningNode(
             ProcessId = link.ProcessId,
         };
         RestoreMarkerPaths = RestoreMarker.FindAll(options);
-        var engine = EngineOptions.From(options with { RenewGeneration = options.RenewGeneration || RestoreMarkerPaths.Count > 0 });
+        IsRestored = RestoreMarkerPaths.Count > 0 || RestoreMarker.HasCopiedFiles(options);
+        if (IsRestored)
+        {
+            _logger.LogWarning("The data directory was restored or copied, so the node first compares it with the other replicas");
+        }
+
+        var engine = EngineOptions.From(options with { RenewGeneration = options.RenewGeneration || IsRestored });
         _node = await StorageNode.StartAsync(engine, membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",

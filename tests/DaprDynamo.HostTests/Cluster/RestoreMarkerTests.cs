@@ -4,6 +4,7 @@ using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Cluster;
@@ -42,6 +43,50 @@ public sealed class RestoreMarkerTests
         Assert.True(File.Exists(archive));
 
         ulong Generation() => cluster[1].Host.Services.GetRequiredService<RunningNode>().Store.StorageGeneration;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Copied_files_declare_one_restore_and_moved_ones_none(bool isCopiedInPlace)
+    {
+        using var folder = new TempFolder();
+        var (data, moved, copy) = (PathOf("data"), PathOf("moved"), PathOf("copy"));
+        var original = await RunAsync(data);
+        CopyFiles(data, copy);
+        Directory.Move(data, moved);
+        Assert.Equal(original, await RunAsync(moved));
+
+        if (isCopiedInPlace)
+        {
+            CopyFiles(copy, moved);
+        }
+
+        var renewed = await RunAsync(isCopiedInPlace ? moved : copy);
+        Assert.NotEqual(original, renewed);
+        Assert.Equal(renewed, await RunAsync(isCopiedInPlace ? moved : copy));
+
+        string PathOf(string name) => Path.Combine(folder.Path, name);
+
+        static void CopyFiles(string from, string to)
+        {
+            Directory.CreateDirectory(to);
+            Array.ForEach(
+                Directory.GetFiles(from), path => File.WriteAllBytes(Path.Combine(to, Path.GetFileName(path)), File.ReadAllBytes(path)));
+        }
+
+        static async Task<ulong> RunAsync(string directory)
+        {
+            await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+            {
+                ["Dynamo:Storage"] = "Sqlite",
+                ["Dynamo:DataDirectory"] = directory,
+                ["Dynamo:Partitions"] = "16",
+            });
+            await node.WaitUntilReadyAsync();
+            await node.Host.Services.GetServices<IHostedService>().OfType<RestoreMarker>().Single().ExecuteTask!;
+            return node.Host.Services.GetRequiredService<RunningNode>().Store.StorageGeneration;
+        }
     }
 
     [Theory]
