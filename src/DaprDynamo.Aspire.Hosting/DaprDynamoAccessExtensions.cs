@@ -23,7 +23,7 @@ public static class DaprDynamoAccessExtensions
             return builder.AddResource(new DaprDynamoClientResource(name, store.Resource, connection));
         }
 
-        store.Resource.ApiToken ??= GenerateToken(builder, store.Resource.Name);
+        GenerateMissingTokens(store);
         var client = new DaprDynamoClientResource(name, store.Resource, GenerateToken(builder, name));
         store.Resource.Clients.Add(client);
         return builder.AddResource(client).WithIconName("Key");
@@ -77,6 +77,15 @@ public static class DaprDynamoAccessExtensions
         }
 
         return store;
+    }
+
+    /// <summary>Nodes and the portal do not start with only some of their tokens.</summary>
+    internal static void GenerateMissingTokens(IResourceBuilder<DaprDynamoResource> store)
+    {
+        var (builder, cluster) = (store.ApplicationBuilder, store.Resource);
+        cluster.ApiToken ??= GenerateToken(builder, cluster.Name);
+        cluster.ClusterToken ??= GenerateToken(builder, $"{cluster.Name}-cluster");
+        cluster.PortalToken ??= GenerateToken(builder, $"{cluster.Name}-portal");
     }
 
     private static ParameterResource GenerateToken(IDistributedApplicationBuilder builder, string owner) =>

@@ -100,6 +100,7 @@ public static class DaprDynamoBuilderExtensions
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(token);
         store.Resource.ApiToken = token.Resource;
+        DaprDynamoAccessExtensions.GenerateMissingTokens(store);
         return store;
     }
 
@@ -114,6 +115,7 @@ public static class DaprDynamoBuilderExtensions
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(token);
         store.Resource.ClusterToken = token.Resource;
+        DaprDynamoAccessExtensions.GenerateMissingTokens(store);
         return store;
     }
 }

@@ -26,6 +26,9 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
     /// <summary>The token that protects the admin API and the traffic between nodes; null if none is required.</summary>
     public ParameterResource? ClusterToken { get; internal set; }
 
+    /// <summary>The token with which users sign in to the portal; null if the nodes have no tokens.</summary>
+    internal ParameterResource? PortalToken { get; set; }
+
     /// <summary>
     /// The connection string, with the addresses of all nodes and the API token, such as
     /// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In Aspire's publish mode, the value comes from a

@@ -47,6 +47,10 @@ internal static class ProcessSettings
         variables["Portal__RememberNodes"] = "false";
         AddNodeList(cluster, "Portal__Nodes", variables);
         AddAuthTokenVariables(cluster, "Portal", variables);
+        if (cluster.PortalToken is { } token)
+        {
+            variables["Portal__Token"] = token;
+        }
     }
 
     internal static void ApplyToStateStore(DaprDynamoStateStoreResource stateStore, EnvironmentCallbackContext context)

@@ -11,6 +11,8 @@ internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger
 {
     private const string Section = NodeOptions.Section;
 
+    private const string AnonymousRemedy = $"or allow that with {Section}:AllowAnonymous=true";
+
     // Cluster and metrics tokens have no rights to choose from.
     private static readonly object Granted = new();
 
@@ -36,7 +38,15 @@ internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger
     internal bool HasClients => Api.All.Any(static token => token.Grant.Client is not null);
 
     /// <summary>Whether callers can bypass the clients' rights, because the admin API shows keys and values to anyone.</summary>
-    internal bool HasClientsWithoutClusterToken => !HasClusterToken && HasClients;
+    internal bool HasClientsWithoutClusterToken => !RequiresClusterToken && HasClients;
+
+    /// <summary>The fault of a node that has a token for only some of its routes; null if it has none, all, or anonymous access.</summary>
+    internal string? MissingTokenFault => (HasClusterToken, HasApiCredentials, initial.AllowAnonymous) switch
+    {
+        (false, true, false) => $"without {Section}:ClusterToken, anyone could read every value through /admin; set it, {AnonymousRemedy}",
+        (true, false, false) => $"without {Section}:ApiToken, anyone could read and write every key; set it, {AnonymousRemedy}",
+        _ => null,
+    };
 
     /// <summary>Why files, clients or a whole edit are not in effect.</summary>
     internal IReadOnlyList<string> Errors => _faults;
@@ -86,7 +96,7 @@ internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger
     public void SetFaults(IReadOnlyList<string> faults)
     {
         var wasClosed = IsClosed;
-        _faults = faults;
+        _faults = faults.Count == 0 && MissingTokenFault is { } missing ? [missing] : faults;
         if (HasApiCredentials || IsClosed)
         {
             _ = _anonymousAccessEnded.CancelAsync();
@@ -126,7 +136,6 @@ internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger
 
     private ClientTokens Replace(NodeOptions options, IConfiguration configuration)
     {
-        var wasWarned = HasClientsWithoutClusterToken;
         var clients = ClientTokens.Read(options, configuration, Api.All);
         Api.Replace(options.ApiTokenSetting.Define(Section, KeyRights.Unrestricted).Concat(clients.Definitions));
         Metrics.Replace(options.MetricsTokenSetting.Define(Section, Granted));
@@ -134,11 +143,6 @@ internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger
         if (HasClusterToken)
         {
             ReplaceLinkTokens(options.ClusterToken);
-        }
-
-        if (HasClientsWithoutClusterToken && !wasWarned)
-        {
-            logger.LogWarning("Named clients are configured, but /admin shows all keys and values to anyone. Set Dynamo:ClusterToken");
         }
 
         return clients;

@@ -299,8 +299,8 @@ public sealed record NodeOptions : IValidatableObject
     public IReadOnlyList<string> AcceptedMetricsTokens { get; init; } = [];
 
     /// <summary>
-    /// Whether the node may listen on a non-loopback address without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
-    /// token would protect are then open to anyone, even while the secrets have a fault.
+    /// Whether the node may run with only one of <c>ClusterToken</c> and <c>ApiToken</c>, or on a non-loopback address without them. The
+    /// routes that a missing token would protect are then open to anyone, even while the secrets have a fault.
     /// </summary>
     public bool AllowAnonymous { get; init; }
 

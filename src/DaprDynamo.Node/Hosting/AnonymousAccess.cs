@@ -4,9 +4,21 @@ using DaprDynamo.ServiceDefaults.Startup;
 
 namespace DaprDynamo.Node.Hosting;
 
-/// <summary>Prevents a node from listening on a non-loopback address without tokens, unless the operator allows anonymous access.</summary>
+/// <summary>
+/// Prevents a node from starting with an open route if it has any token or a non-loopback address, unless the operator allows that.
+/// </summary>
 internal sealed class AnonymousAccess(NodeOptions options, NodeTokens tokens, ILogger<AnonymousAccess> logger)
 {
+    /// <summary>Checks that the node has all tokens or none. Another fault, which may be the cause, closes the routes instead.</summary>
+    /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
+    internal void CheckTokens()
+    {
+        if (tokens.MissingTokenFault is { } fault && tokens.Errors.Contains(fault))
+        {
+            throw new StartupFailureException($"The node has a token, but {fault}.", StartupFailure.ExitCodeBadOptions);
+        }
+    }
+
     /// <summary>Checks that the node may listen on a non-loopback address. Logs a warning if anonymous access is allowed.</summary>
     /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
     internal void CheckNonLoopbackAddress(string address)

@@ -20,6 +20,7 @@ namespace DaprDynamo.Node.Hosting;
 internal sealed class RunningNode(
     NodeOptions options,
     MembershipOptions membership,
+    AnonymousAccess access,
     UpgradePreflight preflight,
     RecordStoreFactory stores,
     BoundAddress bound,
@@ -93,6 +94,7 @@ internal sealed class RunningNode(
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
+        access.CheckTokens();
         await preflight.RunAsync(cancellationToken);
         var started = Stopwatch.GetTimestamp();
         _store = await stores.OpenAsync(cancellationToken);

@@ -81,8 +81,8 @@ public sealed record PortalOptions : IValidatableObject
     public IReadOnlyList<string> AcceptedMetricsTokens { get; init; } = [];
 
     /// <summary>
-    /// Whether a portal without <c>Token</c> and <c>Oidc:Authority</c> stays open while its secrets have a fault. It must still listen only
-    /// on loopback addresses.
+    /// Whether a portal without <c>Token</c> and <c>Oidc:Authority</c> may lend the nodes' tokens to everyone, and stays open while its
+    /// secrets have a fault. It must still listen only on loopback addresses.
     /// </summary>
     public bool AllowAnonymous { get; init; }
 
@@ -206,6 +206,14 @@ public sealed record PortalOptions : IValidatableObject
         if (SeqUrl.Length > 0 && !(Uri.TryCreate(SeqUrl, UriKind.Absolute, out var seq) && seq.Scheme is "http" or "https"))
         {
             yield return Invalid(nameof(SeqUrl), $"'{SeqUrl}' must be an address such as http://localhost:5341");
+        }
+
+        if ((ApiToken.Length > 0 || ClusterToken.Length > 0) && !RequiresSignIn && !AllowAnonymous)
+        {
+            yield return Invalid(
+                nameof(Token),
+                $"without a sign-in, anyone could use the nodes' tokens through the portal. Set it or {Section}:Oidc:Authority, "
+                + $"or allow that with {Section}:AllowAnonymous=true");
         }
 
         foreach (var problem in ValidateTokens())

@@ -28,6 +28,9 @@ internal static class NodeSettings
             // A node must reject a peer of a parallel test that still knows an earlier owner of its port.
             [nameof(NodeOptions.ClusterName)] = $"test-{Guid.NewGuid():N}",
 
+            // A test sets only the tokens that its application uses, and the nodes hold nothing but its data.
+            [nameof(NodeOptions.AllowAnonymous)] = "true",
+
             // The work of a start grows with the partitions, and a few nodes need only a few.
             [nameof(NodeOptions.Partitions)] = "32",
 

@@ -57,7 +57,7 @@ internal sealed class FairnessRun(NodeCluster cluster, string folder, string hea
             MoreArguments =
             [
                 $"--Dynamo:ApiToken={api}", $"--Dynamo:Clients:heavy:Tokens:0={heavy}", "--Dynamo:Clients:heavy:Write:0=*",
-                $"--Dynamo:Clients:light:Tokens:0={light}", "--Dynamo:Clients:light:Write:0=light/",
+                $"--Dynamo:Clients:light:Tokens:0={light}", "--Dynamo:Clients:light:Write:0=light/", "--Dynamo:AllowAnonymous=true",
             ],
         });
         return await new FairnessRun(cluster, folder.Path, isUnnamed ? api : heavy, isUnnamed ? api : light, duration).MeasureAsync();

@@ -27,7 +27,10 @@ public sealed class SecretStoreTests : IDisposable
     public async Task Token_from_the_secret_store_is_used(string secrets)
     {
         await using var sidecar = await InProcessSidecar.StartAsync("node-1", secrets: Read(secrets));
-        await using var node = await TestNode.StartAsync(SettingsOf(sidecar));
+        var settings = SettingsOf(sidecar);
+        settings["Dynamo:ClusterToken"] = "of the nodes";
+        settings["Dynamo:AllowAnonymous"] = "false";
+        await using var node = await TestNode.StartAsync(settings);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await node.Http.GetAsync("/v1/key")).StatusCode);
         node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "kept by Dapr");

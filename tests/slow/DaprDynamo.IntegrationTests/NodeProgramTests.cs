@@ -174,7 +174,7 @@ public sealed class NodeProgramTests : IDisposable
         const string Token = "the token of the client 'shop'";
         await using var cluster = await StartAsync(
             "--Dynamo:Zone=east", "--Dynamo:SloppyQuorum=false", "--Dynamo:MaxHints=7", "--Dynamo:Storage=Memory",
-            $"--Dynamo:Clients:shop:Tokens:0={Token}", "--Dynamo:Clients:shop:Read:0=cart");
+            $"--Dynamo:Clients:shop:Tokens:0={Token}", "--Dynamo:Clients:shop:Read:0=cart", "--Dynamo:AllowAnonymous=true");
         var node = cluster.Nodes[0];
         await node.StopAsync();
         node.Start(new Dictionary<string, string> { [$"{prefix}GCTotalPhysicalMemory"] = $"0x{MemorySizeBytes:x}" });

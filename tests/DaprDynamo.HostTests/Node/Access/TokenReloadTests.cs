@@ -218,7 +218,8 @@ public sealed class TokenReloadTests : IDisposable
 
     private async Task<TestNode> StartAsync()
     {
-        var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path });
+        var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path, ["Dynamo:AllowAnonymous"] = "true" });
         await node.WaitUntilReadyAsync();
         return node;
     }

@@ -108,7 +108,8 @@ public sealed class TokenSettingsTests
     public async Task Valid_file_may_hold_any_setting_whatever_its_name()
     {
         using var secrets = new SecretsFolder(
-            ("Dynamo__Clients__a.json", """{"Dynamo":{"ApiToken":"api","Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+            ("Dynamo__Clients__a.json", """{"Dynamo":{"ApiToken":"api","Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""),
+            ("Dynamo__ClusterToken", "cluster"));
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
         await node.WaitUntilReadyAsync();
 
@@ -226,7 +227,8 @@ public sealed class TokenSettingsTests
     {
         using var secrets = new SecretsFolder(
             ("Dynamo__Clients__a__Tokens__0", $"\uFEFF{Secret}\r"), ("Dynamo__Clients__a__Read__0", "in/\r"), ("Portal__Token", "other"));
-        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        await using var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path, ["Dynamo:AllowAnonymous"] = "true" });
         await node.WaitUntilReadyAsync();
 
         Assert.Equal(401, (await node.Http.CallAsync("GET /v1/in/a")).Status);

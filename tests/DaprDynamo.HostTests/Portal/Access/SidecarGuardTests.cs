@@ -45,7 +45,7 @@ public sealed class SidecarGuardTests
     [Fact]
     public async Task Portal_does_not_use_its_API_token_for_anonymous_sidecar_callers()
     {
-        await using var portal = await PortalUnderTest.StartAsync("--Portal:ApiToken=clients-secret");
+        await using var portal = await PortalUnderTest.StartAsync("--Portal:ApiToken=clients-secret", "--Portal:AllowAnonymous=true");
         using var rejected = await SendAsync(portal, "GET", "/v1/cart", Caller);
         using var own = await SendAsync(portal, "GET", "/v1/cart");
         Assert.Equal(HttpStatusCode.Forbidden, rejected.StatusCode);

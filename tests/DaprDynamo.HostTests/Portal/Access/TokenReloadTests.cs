@@ -21,7 +21,8 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        _node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path });
+        _node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path, ["Dynamo:AllowAnonymous"] = "true" });
         await _node.WaitUntilReadyAsync();
     }
 
@@ -134,7 +135,8 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
 
     private async Task<TestPortal> StartPortalAsync(params string[] settings)
     {
-        _portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={_node.Address}", $"--Portal:SecretsPath={_secrets.Path}", .. settings]);
+        _portal = await TestPortal.StartAsync(
+            [$"--Portal:Nodes:0={_node.Address}", $"--Portal:SecretsPath={_secrets.Path}", "--Portal:AllowAnonymous=true", .. settings]);
         await _portal.WaitUntilReadyAsync();
         return _portal;
     }

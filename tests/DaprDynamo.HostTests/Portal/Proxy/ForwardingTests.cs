@@ -30,7 +30,8 @@ public sealed class ForwardingTests : IAsyncLifetime
         });
 
         // Nothing listens at the default address of node 0, so requests fail over to this node.
-        _portal = await PortalUnderTest.StartAsync($"--Portal:Nodes:1={_node.Address}", "--Portal:ApiToken=of-the-nodes");
+        _portal = await PortalUnderTest.StartAsync(
+            $"--Portal:Nodes:1={_node.Address}", "--Portal:ApiToken=of-the-nodes", "--Portal:AllowAnonymous=true");
     }
 
     public async Task DisposeAsync()

@@ -1,4 +1,3 @@
-using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.Telemetry;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,7 +13,7 @@ public class ClusterEventMonitorTests
     {
         // The node is never started, so every attempt to read its members throws.
         await using var running = new RunningNode(
-            new NodeOptions(), null!, null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
+            new(), null!, null!, null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
         var log = new FakeLogger<ClusterEventMonitor>();
         using var watch = new ClusterEventMonitor(running, new EventViews(10), TimeProvider.System, new(TimeProvider.System, log));
 

@@ -37,7 +37,8 @@ public sealed class SidecarFailureTests(ITestOutputHelper output)
                 ["DAPR_API_TOKEN"] = "shown to sidecars",
             },
             UsesProductTimeouts = true,
-            MoreArguments = [NodeClusterOptions.LongRequestTimeout, "--Dynamo:ClusterToken=shared by the nodes"],
+            MoreArguments =
+                [NodeClusterOptions.LongRequestTimeout, "--Dynamo:ClusterToken=shared by the nodes", "--Dynamo:AllowAnonymous=true"],
             AdminToken = "shared by the nodes",
         });
         var load = new SteadyLoad(

@@ -48,7 +48,7 @@ public sealed class SidecarApi : IApiUnderTest, IAsyncLifetime
                 Nodes = 3,
                 Storage = "memory",
                 ThroughDapr = true,
-                MoreArguments = [$"--Dynamo:ClusterToken={ClusterToken}"],
+                MoreArguments = [$"--Dynamo:ClusterToken={ClusterToken}", "--Dynamo:AllowAnonymous=true"],
                 AdminToken = ClusterToken,
                 ApiTokenVariables = new Dictionary<string, string>(StringComparer.Ordinal) { ["APP_API_TOKEN"] = "shown by the sidecar" },
             });

@@ -60,7 +60,7 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
             MoreArguments =
             [
                 $"--Dynamo:ApiToken={Token}", $"--Dynamo:Clients:app:Tokens:0={AppToken}",
-                $"--Dynamo:Clients:app:Write:0={StateSidecar.AppId}||",
+                $"--Dynamo:Clients:app:Write:0={StateSidecar.AppId}||", "--Dynamo:AllowAnonymous=true",
             ],
         });
         _stateStore = await StateStoreProcess.StartAsync(_sockets.Path);

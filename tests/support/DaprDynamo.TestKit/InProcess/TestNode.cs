@@ -57,7 +57,16 @@ public sealed class TestNode : IAsyncDisposable
             all[name] = value;
         }
 
+        // A test that sets only one kind of token is about that token, and uses the other routes without one.
+        if (Has("Dynamo:ClusterToken") != (Has("Dynamo:ApiToken") || Has("Dynamo:Clients:")))
+        {
+            all.TryAdd("Dynamo:AllowAnonymous", "true");
+        }
+
         return options with { Settings = all };
+
+        bool Has(string name) =>
+            all.Any(setting => setting.Key.StartsWith(name, StringComparison.OrdinalIgnoreCase) && !string.IsNullOrEmpty(setting.Value));
     }
 
     internal static TestNode Build(InProcessNodeOptions options)
