@@ -7,10 +7,8 @@ namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Converts CSV cells to JSON values. Numbers are converted as text, so they lose no digits.</summary>
 /// <param name="options">The decimal mark, and the names of options for messages.</param>
-/// <param name="delimiter">The file's delimiter. Semicolons are typical of regions in which <c>1.234</c> is a whole number.</param>
-/// <param name="evidence">The decimal marks that the file uses, which apply unless the options name one.</param>
-/// <param name="notes">Receives a note for each decimal mark that was assumed.</param>
-internal sealed partial class CellConverter(ImportOptions options, char delimiter, DecimalMarkEvidence evidence, ImportNotes notes)
+/// <param name="marks">Receives the decimal marks of the numbers, unless the options name one.</param>
+internal sealed partial class CellConverter(ImportOptions options, DecimalMarkCheck marks)
 {
     /// <summary>How PostgreSQL's and MySQL's text formats write null.</summary>
     internal const string SqlNull = @"\N";
@@ -116,31 +114,12 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
 
         if (withPoint is null || withComma is null)
         {
-            evidence.Add(column, withPoint is null ? DecimalMark.Comma : DecimalMark.Point);
+            marks.Show(column, withPoint is null ? DecimalMark.Comma : DecimalMark.Point);
             return (withPoint ?? withComma, null);
         }
 
-        switch (evidence.Query(column))
-        {
-            // The note is for a file with decimal commas in which one cell has a point by mistake. That cell would turn 1,789 into 1789.
-            case (HasPoint: true, HasComma: false) when delimiter == ';' || text.Contains(',', StringComparison.Ordinal):
-                AddNote(line, column, "was read with a decimal point, like other cells of the column", DecimalMark.Comma);
-                return (withPoint, null);
-            case (HasPoint: true, HasComma: false):
-                return (withPoint, null);
-            case (HasPoint: false, HasComma: true):
-                AddNote(line, column, "was read with a decimal comma, like other cells of the column", DecimalMark.Point);
-                return (withComma, null);
-            case (HasPoint: false, HasComma: false) when delimiter != ';':
-                AddNote(line, column, "was read with a decimal point, because no cell of the column shows the mark", DecimalMark.Comma);
-                return (withPoint, null);
-            default:
-                return (null, $"depends on the decimal mark. Set {options.Names.DecimalMark} to 'point' (1,234.5) or 'comma' (1.234,5).");
-        }
+        var isComma = text.Contains(',', StringComparison.Ordinal);
+        marks.Assume(column, isComma ? DecimalMark.Comma : DecimalMark.Point, line, text);
+        return (isComma ? withComma : withPoint, null);
     }
-
-    private void AddNote(long line, string column, string reading, DecimalMark alternative) => notes.Add(
-        line,
-        $"A number like 1.234 or 1,234 in column {ImportMessage.Quote(column)} {reading}. "
-        + $"If that is wrong, set {options.Names.DecimalMark} to '{NameOf(alternative)}'.");
 }

@@ -52,7 +52,7 @@ internal sealed class CsvFormatter : IExportFormatter
         _keyCount++;
         if (_isForSpreadsheet && FindSpreadsheetMisfit(entry.Key, cells) is { } misfit)
         {
-            throw new ExportException($"{misfit} Choose a narrower prefix, or another format.");
+            throw new ExportException($"{misfit} Choose a narrower prefix, plain CSV or another format.");
         }
 
         WriteRow(cells);

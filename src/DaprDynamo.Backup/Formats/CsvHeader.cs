@@ -8,9 +8,9 @@ namespace DaprDynamo.Backup.Formats;
 internal sealed record CsvField(int Index, string Property, CellType Type, bool IsOmittedIfEmpty = false);
 
 /// <summary>
-/// Decides from a header row and the options which column holds the key, and what the other columns become. There are three kinds of table:
+/// Decides from a header row and the options which columns hold the key, and what the others become. There are three kinds of table:
 /// <list type="bullet">
-/// <item>The user names the key column. The value is an object with all columns.</item>
+/// <item>The user names the key's columns. The value is an object with all columns.</item>
 /// <item>The table has the columns <c>key</c> and <c>value</c> or <c>valueJson</c>. Each row is an entry, as in a JSON export.</item>
 /// <item>The table has <c>key</c> and other columns, as an export of selected columns does. The value is an object with the others.</item>
 /// </list>
@@ -28,6 +28,7 @@ internal sealed class CsvHeader
 
     private readonly long _line;
     private readonly ImportOptions _options;
+    private readonly KeyPattern _key;
 
     // Every export has the column "key", and went through FormulaGuard. In other tables, an apostrophe is data.
     private readonly bool _mayBeExport;
@@ -39,12 +40,14 @@ internal sealed class CsvHeader
         _line = row.Line;
         _options = options;
         _mayBeExport = row.Cells.Contains(ExportColumns.Key);
-        IsForSpreadsheet = !_mayBeExport && options.KeyField is null or ExportColumns.Key
-            && row.Cells.Contains(ConversionGuard.KeyHeader);
+        IsForSpreadsheet = !_mayBeExport && row.Cells.Contains(ConversionGuard.KeyHeader);
         Names = [.. row.Cells.Select(cell => RemoveGuards(cell).TrimStart('\uFEFF').Trim())];
-        KeyIndex = IndexOf(options.KeyField ?? ExportColumns.Key, options.Names.Key);
-        IsEntry = options.KeyField is null && options.Columns.Count == 0
-            && Names.Any(name => FieldNames.AreSimilar("value", name) || FieldNames.AreSimilar(ExportColumns.ValueJson, name));
+        _key = KeyPattern.Parse(options.KeyField ?? ExportColumns.Key, Names);
+        KeyIndexes = [.. _key.Paths.Select(name => IndexOf(name, options.Names.Key))];
+
+        // An export never has whole values in a column named "value", so there it is a selected property.
+        IsEntry = options.KeyField is null && options.Columns.Count == 0 && Names.Any(
+            name => FieldNames.AreSimilar(ExportColumns.ValueJson, name) || (!IsForSpreadsheet && FieldNames.AreSimilar("value", name)));
         var fields = IsEntry ? [.. NamedColumns.Select(ToEntryField)] : SelectFields();
         if (fields.GroupBy(field => field.Property).FirstOrDefault(group => group.Count() > 1) is { } repeated)
         {
@@ -57,7 +60,7 @@ internal sealed class CsvHeader
     /// <summary>The names of the columns. A column without a name has an empty one.</summary>
     internal IReadOnlyList<string> Names { get; }
 
-    internal int KeyIndex { get; }
+    internal IReadOnlyList<int> KeyIndexes { get; }
 
     /// <summary>Whether the fields form an entry. Otherwise, they form the value.</summary>
     internal bool IsEntry { get; }
@@ -70,7 +73,16 @@ internal sealed class CsvHeader
     /// <summary>The index of the column with an entry's siblings; null if there is none.</summary>
     internal int? SiblingsIndex => IsEntry ? Fields.FirstOrDefault(column => column.Property == "siblings")?.Index : null;
 
+    /// <inheritdoc cref="ImportCheck.OverwriteRefusal"/>
+    internal string? OverwriteRefusal => IsEntry || (_options.KeyField is not null && !IsForSpreadsheet)
+        ? null
+        : "The table has the form of an export of some columns, so it would erase the other properties, the types and the expiries of "
+            + "existing keys. To edit values in a table, export them without selecting columns."
+            + (IsForSpreadsheet ? "" : $" If its rows are whole values, set {_options.Names.Key}.");
+
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
+
+    internal string KeyOf(string[] cells) => _key.Join(KeyIndexes.Select(index => cells[index]));
 
     /// <summary>Removes the apostrophes that an export added to a cell.</summary>
     internal string RemoveGuards(string cell) => this switch
@@ -101,7 +113,7 @@ internal sealed class CsvHeader
             return [.. _options.Columns.Select(name => new CsvField(IndexOf(name, _options.Names.Columns), name, CellType.Text))];
         }
 
-        var columns = NamedColumns.Where(index => _options.KeyField is not null || index != KeyIndex);
+        var columns = NamedColumns.Where(index => _options.KeyField is not null || index != KeyIndexes[0]);
         return [.. columns.Select(index => new CsvField(index, Names[index], CellType.Text))];
     }
 

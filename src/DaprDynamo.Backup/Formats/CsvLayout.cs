@@ -15,6 +15,9 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     private const int MaxTitleRows = 50;
     private const string UsualDelimiters = ",;\t|";
 
+    /// <summary>The first rows below the header that have content.</summary>
+    private IReadOnlyList<CsvRow> FirstRows { get; init; } = [];
+
     /// <summary>Finds the layout.</summary>
     /// <param name="sample">The start of the file, in UTF-8.</param>
     /// <param name="options">The key column, and the delimiter if the user named one.</param>
@@ -29,12 +32,13 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
         foreach (var delimiter in delimiters)
         {
             var rows = await ReadFirstRowsAsync(sample, delimiter, hasQuoting, hasHint: hint is not null, cancellationToken);
-            candidates.AddRange(rows.Select((row, index) => new CsvLayout(delimiter, row, rows[..index])));
+            candidates.AddRange(
+                rows.Select((row, index) => new CsvLayout(delimiter, row, rows[..index]) { FirstRows = rows[(index + 1)..] }));
         }
 
-        var headers = candidates.FindAll(candidate => candidate.HasColumn(keyColumn) && candidate.HasOnlyTitlesAboveHeader());
+        var headers = candidates.FindAll(candidate => candidate.HasKey(keyColumn) && candidate.HasOnlyTitlesAboveHeader());
         var layout = headers
-            .Where(candidate => !headers.Exists(candidate.IsTitleOf))
+            .Where(candidate => candidate.FitsFirstRows() && !headers.Exists(candidate.IsTitleOf))
             .OrderBy(candidate => candidate.Header.Line)
             .ThenByDescending(candidate => candidate.Header.FilledCount)
             .FirstOrDefault();
@@ -78,7 +82,7 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     {
         // Name the columns of the row that looks most like a header: the first of the widest rows that have only titles above them.
         var likely = candidates
-            .Where(candidate => candidate.Header.MisquotedCell is null && candidate.HasOnlyTitlesAboveHeader())
+            .Where(candidate => candidate.Header.MisquotedCell is null && candidate.HasOnlyTitlesAboveHeader() && candidate.FitsFirstRows())
             .OrderByDescending(candidate => candidate.Header.FilledCount)
             .ThenBy(candidate => candidate.Header.Line)
             .FirstOrDefault() ?? candidates.FirstOrDefault();
@@ -88,11 +92,12 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
         }
 
         List<string> names = [.. likely.Header.Cells.Where(name => name.Length > 0)];
-        var buried = candidates.Find(candidate => candidate.HasColumn(keyColumn));
+        var buried = candidates.Find(candidate => candidate.HasKey(keyColumn));
         var headerAdvice = buried is null
             ? "If this row is not a header, add one."
             : $"If line {buried.Header.Line} is the header, delete the lines above it.";
-        var text = $"No column is named {ImportMessage.Quote(keyColumn)}. The columns are {ImportMessage.QuoteAll(names)}. "
+        var missing = likely.FindMissingColumn(keyColumn) ?? keyColumn;
+        var text = $"No column is named {ImportMessage.Quote(missing)}. The columns are {ImportMessage.QuoteAll(names)}. "
             + $"Set {options.Names.Key} to the column that holds the keys. {headerAdvice}";
         return new ImportException(likely.Header.Line, text) { KeyCandidates = names };
     }
@@ -104,8 +109,20 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     private bool IsTitleOf(CsvLayout other) =>
         Header.FilledCount == 1 && other.Header.FilledCount > 1 && other.Titles.Any(title => title.Line == Header.Line);
 
-    private bool HasColumn(string name) =>
-        Header.Cells.Any(cell => FieldNames.AreSimilar(name, cell == ConversionGuard.KeyHeader ? ExportColumns.Key : cell));
+    private bool HasKey(string key) => FindMissingColumn(key) is null;
+
+    private string? FindMissingColumn(string key)
+    {
+        var names = Array.ConvertAll(Header.Cells, cell => cell == ConversionGuard.KeyHeader ? ExportColumns.Key : cell);
+        return KeyPattern.Parse(key, names).Paths.FirstOrDefault(part => FieldNames.FindAll(names, part).Count == 0);
+    }
+
+    /// <summary>
+    /// Whether the rows below confirm a header that is not the first row: at least half of them are as wide. A data row with a surplus
+    /// delimiter is also wider than everything above it.
+    /// </summary>
+    private bool FitsFirstRows() =>
+        Titles.Count == 0 || 2 * FirstRows.Count(row => row.Cells.Length >= Header.Cells.Length) >= Math.Max(FirstRows.Count, 1);
 
     /// <summary>
     /// Whether the rows above the header can be skipped: each is a comment or is narrower than the header. One wider row is

@@ -15,7 +15,7 @@ internal sealed partial class CsvRecordMapper
     private readonly ArrayBufferWriter<byte> _json = new();
     private readonly ImportOptions _options;
     private readonly ImportNotes _notes;
-    private readonly CsvHeader _header;
+    private readonly DecimalMarkCheck _decimalMarks = new();
     private readonly CellConverter _converter;
     private readonly EntryBuilder _builder;
 
@@ -25,27 +25,27 @@ internal sealed partial class CsvRecordMapper
     private bool _isFirstRow = true;
 
     /// <exception cref="ImportException">The header does not fit the options.</exception>
-    internal CsvRecordMapper(CsvLayout layout, ImportOptions options, DecimalMarkEvidence decimalMarks, ImportNotes notes)
+    internal CsvRecordMapper(CsvLayout layout, ImportOptions options, ImportNotes notes)
     {
         _options = options;
         _notes = notes;
-        _header = new CsvHeader(layout.Header, options);
-        _converter = new CellConverter(options, layout.Delimiter, decimalMarks, notes);
+        Header = new CsvHeader(layout.Header, options);
+        _converter = new CellConverter(options, _decimalMarks);
         var properties = options with
         {
-            ValueField = _header.PropertyOf(options.ValueField, options.Names.Value),
-            ExpiryField = _header.PropertyOf(options.ExpiryField, options.Names.Expiry),
+            ValueField = Header.PropertyOf(options.ValueField, options.Names.Value),
+            ExpiryField = Header.PropertyOf(options.ExpiryField, options.Names.Expiry),
         };
         _builder = new EntryBuilder(properties, notes);
         _minWidth = Array.FindLastIndex(layout.Header.Cells, name => name.Length > 0) + 1;
-        _maxWidth = _header.Names.Count;
+        _maxWidth = Header.Names.Count;
         foreach (var title in layout.Titles)
         {
             notes.Add(title.Line, $"Skipped, because it is above the header on line {layout.Header.Line}.");
         }
 
-        var keyName = _header.Names[_header.KeyIndex];
-        if (options.KeyField is { } wanted && wanted != keyName && options.Columns.Count == 0)
+        var keyName = Header.Names[Header.KeyIndexes[0]];
+        if (options is { KeyField: { } wanted, Columns.Count: 0 } && wanted != keyName && FieldNames.AreSimilar(wanted, keyName))
         {
             notes.Add(
                 layout.Header.Line,
@@ -54,13 +54,13 @@ internal sealed partial class CsvRecordMapper
         }
     }
 
-    /// <inheritdoc cref="CsvHeader.SiblingsIndex"/>
-    internal int? SiblingsIndex => _header.SiblingsIndex;
+    internal CsvHeader Header { get; }
 
     [GeneratedRegex(@"^((grand|sub) ?)?totals?:?\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex TotalLabel { get; }
 
-    [GeneratedRegex(@"^[0-9]([.,][0-9]+)?E\+[0-9]+\z")]
+    // How spreadsheets save a number of more than 11 digits.
+    [GeneratedRegex(@"^[0-9]([.,][0-9]+)?E\+0?(1[1-9]|[2-9][0-9])\z")]
     private static partial Regex RoundedNumber { get; }
 
     /// <summary>Maps a row that is not blank.</summary>
@@ -74,15 +74,20 @@ internal sealed partial class CsvRecordMapper
             return ParsedRecord.Invalid(position, layoutProblem);
         }
 
-        var cells = Array.ConvertAll(row.Cells, _header.RemoveGuards);
-        var key = cells[_header.KeyIndex];
+        var cells = Array.ConvertAll(row.Cells, Header.RemoveGuards);
+        if (_options.KeyField is not null && Header.KeyIndexes.Any(index => string.IsNullOrWhiteSpace(cells[index])))
+        {
+            return ParsedRecord.Invalid(position, Header.KeyIndexes.Count > 1 ? "A part of the key is empty." : "The key is empty.");
+        }
+
+        var key = Header.KeyOf(cells);
         AddNotes(row, cells, key);
         if (WriteFields(row.Line, cells) is { } cellProblem)
         {
             return ParsedRecord.Invalid(position, cellProblem);
         }
 
-        if (_header.IsEntry)
+        if (Header.IsEntry)
         {
             return ParsedRecord.OfEntryJson(position, _json.WrittenSpan);
         }
@@ -90,6 +95,9 @@ internal sealed partial class CsvRecordMapper
         using var record = JsonDocument.Parse(_json.WrittenMemory, RecordOptions);
         return _builder.Build(position, key, record.RootElement);
     }
+
+    /// <inheritdoc cref="DecimalMarkCheck.Complete"/>
+    internal void Complete() => _decimalMarks.Complete(_options.Names);
 
     /// <summary>
     /// Accepts a delimiter after the last cell of every row, if the first row has one. Extra empty cells are not ignored in general,
@@ -111,15 +119,15 @@ internal sealed partial class CsvRecordMapper
         var width = row.Cells.Length;
         if (width < _minWidth || width > _maxWidth)
         {
-            var model = _maxWidth > _header.Names.Count ? "first row" : "header";
+            var model = _maxWidth > Header.Names.Count ? "first row" : "header";
             var advice = width > _maxWidth ? " Put a cell that contains the delimiter in quotes." : "";
             return $"The row has {CountText.Of(width, "cell")}, but the {model} has {_maxWidth}.{advice}";
         }
 
         for (var index = HasRowNumber(row) ? 1 : 0; index < width; index++)
         {
-            var isLeftOutOnPurpose = _options.Columns.Count > 0 && index < _minWidth && index < _header.Names.Count;
-            var hasName = index < _header.Names.Count && _header.Names[index].Length > 0;
+            var isLeftOutOnPurpose = _options.Columns.Count > 0 && index < _minWidth && index < Header.Names.Count;
+            var hasName = index < Header.Names.Count && Header.Names[index].Length > 0;
             if (row.Cells[index].Length > 0 && !hasName && !isLeftOutOnPurpose)
             {
                 return $"{ImportMessage.Quote(row.Cells[index])} is in column {index + 1}, which has no name. "
@@ -131,29 +139,29 @@ internal sealed partial class CsvRecordMapper
     }
 
     /// <summary>Whether the row starts with a number in a column without a name, as pandas and R write it by default.</summary>
-    private bool HasRowNumber(CsvRow row) => _header.Names[0].Length == 0 && row.Cells[0].Length > 0 && row.Cells[0].All(char.IsAsciiDigit);
+    private bool HasRowNumber(CsvRow row) => Header.Names[0].Length == 0 && row.Cells[0].Length > 0 && row.Cells[0].All(char.IsAsciiDigit);
 
     private string? FindOversizedCell(CsvRow row)
     {
-        if (!row.OversizedCells.Any(index => index == _header.KeyIndex || _header.Fields.Any(field => field.Index == index)))
+        if (!row.OversizedCells.Any(index => Header.KeyIndexes.Contains(index) || Header.Fields.Any(field => field.Index == index)))
         {
             return null;
         }
 
-        return _header.SiblingsIndex is { } siblings && row.OversizedCells.Contains(siblings)
+        return Header.SiblingsIndex is { } siblings && row.OversizedCells.Contains(siblings)
             ? $"The row has more than {RecordSizeLimit.ForSiblingsCell} in '{ExportColumns.SiblingsJson}'. One write cannot set that much."
             : $"The row is larger than {RecordSizeLimit.ForRecords}, but a value can have at most {_options.MaxValueSizeBytes:N0} bytes.";
     }
 
     private string? FindRowWithoutData(CsvRow row, bool isLast)
     {
-        var key = row.Cells[_header.KeyIndex];
-        if (LooksLikeKeyColumnName(key) && _header.Names.Zip(row.Cells).All(pair => FieldNames.AreSimilar(pair.First, pair.Second)))
+        var key = row.Cells[Header.KeyIndexes[0]];
+        if (LooksLikeKeyColumnName(key) && Header.Names.Zip(row.Cells).All(pair => FieldNames.AreSimilar(pair.First, pair.Second)))
         {
             return "The row repeats the header.";
         }
 
-        return isLast && _options.KeyField is not null && TotalLabel.IsMatch(key) && _header.Fields.Any(IsEmpty)
+        return isLast && _options.KeyField is not null && TotalLabel.IsMatch(key) && Header.Fields.Any(IsEmpty)
             ? $"The last row has the key {ImportMessage.Quote(key)}, so it looks like a total. Delete it, or move it up if it is data."
             : null;
 
@@ -161,7 +169,7 @@ internal sealed partial class CsvRecordMapper
     }
 
     private bool LooksLikeKeyColumnName(string key) =>
-        key.AsSpan().TrimStart('\uFEFF').Equals(_header.Names[_header.KeyIndex], StringComparison.OrdinalIgnoreCase);
+        key.AsSpan().TrimStart('\uFEFF').Equals(Header.Names[Header.KeyIndexes[0]], StringComparison.OrdinalIgnoreCase);
 
     private void AddNotes(CsvRow row, string[] cells, string key)
     {
@@ -171,7 +179,7 @@ internal sealed partial class CsvRecordMapper
         }
 
         // In a table that was written by hand, the apostrophe may be data.
-        var isCertainlyExport = _header.IsForSpreadsheet || _header.Names.Contains(ExportColumns.ValueJson);
+        var isCertainlyExport = Header.IsForSpreadsheet || Header.Names.Contains(ExportColumns.ValueJson);
         if (!isCertainlyExport && !cells.AsSpan().SequenceEqual(row.Cells))
         {
             _notes.Add(row.Line, "An apostrophe before =, +, - or @ was removed, because an export adds it to disable formulas.");
@@ -195,9 +203,14 @@ internal sealed partial class CsvRecordMapper
             _notes.Add(row.Line, "The key has the form ObjectId(...), as in mongoexport's CSV. Its JSON would give the bare ID.");
         }
 
-        if (RoundedNumber.IsMatch(row.Cells[_header.KeyIndex]))
+        // In a column of numbers or JSON, this form is ordinary notation.
+        var textColumns = Header.KeyIndexes.Concat(Header.Fields.Where(field => field.Type == CellType.Text).Select(field => field.Index));
+        foreach (var index in textColumns.Where(index => RoundedNumber.IsMatch(row.Cells[index])).Take(1))
         {
-            _notes.Add(row.Line, "The key has the form 1.23E+11. A spreadsheet may have rounded a long number.");
+            _notes.AddLoss(
+                row.Line,
+                $"Column {ImportMessage.Quote(Header.Names[index])} has a cell of the form 1.23E+11, so a spreadsheet has rounded a long "
+                + "number. Format the column as text, and save the original digits.");
         }
 
         if (LooksLikeKeyColumnName(key))
@@ -214,10 +227,10 @@ internal sealed partial class CsvRecordMapper
         using var json = new Utf8JsonWriter(_json, WriterOptions);
         json.WriteStartObject();
         string? firstProblem = null;
-        foreach (var field in _header.Fields.Where(field => !field.IsOmittedIfEmpty || cells[field.Index].Length > 0))
+        foreach (var field in Header.Fields.Where(field => !field.IsOmittedIfEmpty || cells[field.Index].Length > 0))
         {
             json.WritePropertyName(field.Property);
-            var problem = _converter.Write(json, line, _header.Names[field.Index], cells[field.Index], field.Type);
+            var problem = _converter.Write(json, line, Header.Names[field.Index], cells[field.Index], field.Type);
             firstProblem ??= problem;
         }
 

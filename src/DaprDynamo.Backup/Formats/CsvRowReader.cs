@@ -36,7 +36,10 @@ internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? Mi
                 Line,
                 $"Cell {index + 1} starts with a quote, but does not end with the matching one: {ImportMessage.Quote(Cells[index])}. "
                 + "Add the closing quote, and write each quote inside the cell as two quotes (\"\"). "
-                + $"If quotes are ordinary text in this file, set {names.Quotes} to 'none'.");
+                + $"If quotes are ordinary text in this file, set {names.Quotes} to 'none'.")
+            {
+                Question = ImportQuestion.Quotes,
+            };
         }
     }
 }

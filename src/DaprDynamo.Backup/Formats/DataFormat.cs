@@ -9,7 +9,7 @@ public enum DataFormat
     /// <summary>One JSON array of objects.</summary>
     Json,
 
-    /// <summary>A table with a header row (RFC 4180).</summary>
+    /// <summary>A table with a header row (RFC 4180). A spreadsheet may convert the cells of such an export.</summary>
     Csv,
 
     /// <summary>CSV whose cells a spreadsheet does not change. An import recognizes it by its header.</summary>

@@ -3,12 +3,7 @@ namespace DaprDynamo.Backup.Formats;
 /// <summary>Evidence from some records of a file that decides how the others are read. All passes over the file share it.</summary>
 internal sealed class FileEvidence
 {
-    internal DecimalMarkEvidence DecimalMarks { get; } = new();
-
     internal KeySpellingEvidence KeySpelling { get; } = new();
 
     internal QuoteEvidence Quotes { get; init; } = new();
-
-    /// <summary>Whether a record was read before the evidence that changes its meaning.</summary>
-    internal bool HasLateEvidence => DecimalMarks.HasLateEvidence || KeySpelling.HasLateEvidence;
 }

@@ -22,4 +22,7 @@ public sealed record ImportCheck(
 
     /// <summary>The maximum length of <see cref="Preview"/>.</summary>
     public const int MaxPreviewEntries = 5;
+
+    /// <summary>Why the file must not replace existing keys, in complete sentences; null if it may.</summary>
+    public string? OverwriteRefusal { get; init; }
 }

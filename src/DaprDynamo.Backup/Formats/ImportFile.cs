@@ -66,7 +66,7 @@ public sealed class ImportFile : IAsyncDisposable
                 file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, tagOf, cancellationToken);
             }
 
-            if (file._evidence.HasLateEvidence)
+            if (file._evidence.KeySpelling.HasLateEvidence)
             {
                 file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, tagOf, cancellationToken);
             }
@@ -160,7 +160,10 @@ public sealed class ImportFile : IAsyncDisposable
 
         List<Entry> validPreview = [.. preview.Where(shown => !_duplicates[shown.Index]).Select(shown => shown.Entry)];
         return new ImportCheck(
-            reader.Description, recordCount - invalidCount, invalidCount, [.. firstProblems.Values], reader.Notes.ToList(), validPreview);
+            reader.Description, recordCount - invalidCount, invalidCount, [.. firstProblems.Values], reader.Notes.ToList(), validPreview)
+        {
+            OverwriteRefusal = reader.OverwriteRefusal,
+        };
 
         void AddProblem(int index, ImportMessage problem)
         {

@@ -43,14 +43,14 @@ public enum Base64Parts
     Value = 2,
 }
 
-/// <summary>Specifies how a file is turned into keys and values. Everything that is null or empty is detected from the file.</summary>
+/// <summary>Specifies how a file is turned into keys and values. An import stops if the file leaves a missing option open.</summary>
 public sealed record ImportOptions
 {
     /// <summary>The file's format. Both JSON formats accept either shape, because a file's extension often names the other one.</summary>
     public DataFormat? Format { get; init; }
 
     /// <summary>
-    /// The column or <see cref="JsonPath"/> of each record's key. In JSON, it can be a <see cref="KeyPattern"/>. Null for a
+    /// The column or <see cref="JsonPath"/> of each record's key, or a <see cref="KeyPattern"/> of several. Null for a
     /// file that has the shape of an export, or a <see cref="KnownFormat"/> with keys.
     /// </summary>
     public string? KeyField { get; init; }
@@ -70,7 +70,9 @@ public sealed record ImportOptions
     /// <summary>The text that is put before every key.</summary>
     public string Prefix { get; init; } = "";
 
-    /// <summary>The file's encoding, from <see cref="ImportOptionParser.ParseEncoding"/>.</summary>
+    /// <summary>
+    /// The encoding of a file without a byte order mark, from <see cref="ImportOptionParser.ParseEncoding"/>; null for UTF-8.
+    /// </summary>
     public Encoding? Encoding { get; init; }
 
     /// <summary>The character between the cells of a CSV file.</summary>
@@ -85,8 +87,11 @@ public sealed record ImportOptions
     /// <summary>The CSV columns whose cells are converted. All other cells stay strings.</summary>
     public IReadOnlyList<(string Column, CellType Type)> Types { get; init; } = [];
 
-    /// <summary>The decimal mark of number columns. If it is null, the unambiguous numbers of each column decide.</summary>
+    /// <summary>The decimal mark of number columns. If it is null, <see cref="DecimalMarkCheck"/> applies.</summary>
     public DecimalMark? DecimalMark { get; init; }
+
+    /// <summary>Whether to import a file that is known to be truncated or rounded, or has data that the store has no place for.</summary>
+    public bool AllowsLoss { get; init; }
 
     /// <summary>The maximum size of a gzip file's content, which bounds the temporary files. Null for no limit.</summary>
     public int? MaxUnpackedSizeMiB { get; init; }
@@ -114,6 +119,7 @@ public sealed record ImportOptions
 /// <param name="Records">The name of <see cref="ImportOptions.RecordsPath"/>.</param>
 /// <param name="Base64">The name of <see cref="ImportOptions.Base64"/>.</param>
 /// <param name="Quotes">The name of <see cref="ImportOptions.HasQuoting"/>.</param>
+/// <param name="AllowLoss">The name of <see cref="ImportOptions.AllowsLoss"/>.</param>
 public sealed record ImportOptionNames(
     string Key = "--key",
     string Prefix = "--prefix",
@@ -126,4 +132,5 @@ public sealed record ImportOptionNames(
     string Expiry = "--expiry",
     string Records = "--records",
     string Base64 = "--base64",
-    string Quotes = "--quotes");
+    string Quotes = "--quotes",
+    string AllowLoss = "--allow-loss");

@@ -75,7 +75,7 @@ internal sealed class JsonRecordMapper(
 
         if (format?.LostProperty is var (lost, note) && record.TryGetProperty(lost, out var content) && content.GetRawText() != "0")
         {
-            notes.Add(position.Line, note);
+            notes.AddLoss(position.Line, note);
         }
 
         List<string> names = [.. record.EnumerateObject().Select(property => property.Name)];

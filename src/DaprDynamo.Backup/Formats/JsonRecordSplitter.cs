@@ -18,6 +18,9 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
 
     private readonly JsonScanner _scanner = new(text, options);
 
+    // Set if the latest wrapper says that another page follows it.
+    private (long Line, string Text)? _continuation;
+
     /// <summary>Whether the file has an array of records. It is known after the first read.</summary>
     internal bool IsArray { get; private set; }
 
@@ -33,6 +36,12 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
                 continue;
             }
 
+            if (_continuation is { } previous)
+            {
+                notes.Add(previous.Line, "The records are one page of several. The page that follows in the file is taken as the next.");
+                _continuation = null;
+            }
+
             await foreach (var record in ReadWrapperAsync(path, cancellationToken))
             {
                 yield return record;
@@ -42,6 +51,11 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
         if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != EndOfText)
         {
             throw _scanner.SyntaxError("text follows the end of the array. A file can hold only one array.");
+        }
+
+        if (_continuation is { } last)
+        {
+            notes.AddLoss(last.Line, last.Text);
         }
     }
 
@@ -178,7 +192,7 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
         var isSet = !_scanner.Record.Span.SequenceEqual("false"u8) && !_scanner.Record.Span.SequenceEqual("null"u8);
         if (isSet && format is not null && format.ContinuationProperties.Contains(name))
         {
-            notes.Add(_scanner.Position.Line, $"{ImportMessage.Quote(name)} says that the source has more records than the file.");
+            _continuation = (_scanner.Position.Line, $"{ImportMessage.Quote(name)} says that the source has more records than the file.");
         }
     }
 }

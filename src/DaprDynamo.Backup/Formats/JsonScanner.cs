@@ -18,7 +18,7 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
     private static readonly SearchValues<byte> LiteralEnds = SearchValues.Create(",]} \t\r\n"u8);
 
     private readonly RecordSizeLimit _limit = RecordSizeLimit.For(options);
-    private readonly byte[] _chunk = new byte[DecodedStream.ChunkSizeBytes];
+    private readonly byte[] _chunk = new byte[64 * 1024];
     private readonly ArrayBufferWriter<byte> _record = new();
     private ReadOnlyMemory<byte> _unread;
     private LineCounter _lines;

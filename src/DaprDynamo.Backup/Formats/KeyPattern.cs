@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace DaprDynamo.Backup.Formats;
 
-/// <summary>A key that is made of several properties: a list such as <c>pk,sk</c>, or a template such as <c>{pk}#{sk}</c>.</summary>
-/// <param name="Paths">The <see cref="JsonPath"/> of each part.</param>
+/// <summary>A key that is made of several columns or properties: a list, <c>pk,sk</c>, or a template, <c>{pk}#{sk}</c>.</summary>
+/// <param name="Paths">The column or <see cref="JsonPath"/> of each part.</param>
 /// <param name="Texts">The text before each part, and that after the last.</param>
 internal sealed partial record KeyPattern(IReadOnlyList<string> Paths, IReadOnlyList<string> Texts)
 {
@@ -26,6 +26,10 @@ internal sealed partial record KeyPattern(IReadOnlyList<string> Paths, IReadOnly
         var paths = text.Split(',', StringSplitOptions.TrimEntries);
         return new(paths, ["", .. Enumerable.Repeat(ListSeparator, paths.Length - 1), ""]);
     }
+
+    /// <summary>Parses the key of a table. The name of a column is not split, even if it contains a comma or braces.</summary>
+    internal static KeyPattern Parse(string text, IReadOnlyList<string> columns) =>
+        FieldNames.FindAll(columns, text).Count > 0 ? new([text], ["", ""]) : Parse(text);
 
     /// <summary>Returns advice for a repeated key, because <c>a/b</c> and <c>c</c> give the key of <c>a</c> and <c>b/c</c>.</summary>
     /// <returns>A sentence after a space; empty unless a part of the key contains the separator.</returns>

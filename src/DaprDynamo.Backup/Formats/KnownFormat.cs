@@ -42,7 +42,7 @@ internal sealed partial record KnownFormat(string Name, Regex Start, ImportOptio
     /// <summary>Whether the program leaves out an empty value, and an empty list of records.</summary>
     internal bool OmitsEmptyProperties { get; init; }
 
-    /// <summary>A property that the store has no place for, and the note for each record in which it is not 0.</summary>
+    /// <summary>A property that the store has no place for, and the loss of each record in which it is not 0.</summary>
     internal (string Name, string Note)? LostProperty { get; init; }
 
     /// <summary>The properties beside the records that the program writes only if it has stopped before the last record.</summary>

@@ -20,12 +20,4 @@ internal struct LineCounter
         _lineBreaks += text.Count((byte)'\n') + text.Count((byte)'\r') - text.Count("\r\n"u8) - splitPairs;
         _isAfterCarriageReturn = text[^1] == '\r';
     }
-
-    /// <summary>Returns the line that more text would lead to, without advancing.</summary>
-    internal readonly long LineAfter(ReadOnlySpan<byte> text)
-    {
-        var copy = this;
-        copy.Advance(text);
-        return copy.Line;
-    }
 }

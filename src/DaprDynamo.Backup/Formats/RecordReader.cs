@@ -10,10 +10,13 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
     private bool _allowsBlankKey = options.KeyField is null;
 
     /// <summary>What the reader has assumed or changed so far.</summary>
-    internal ImportNotes Notes { get; } = new();
+    internal ImportNotes Notes { get; } = new(options);
 
     /// <summary>The format and encoding, such as "CSV with semicolons, utf-8". It is set when the last record has been read.</summary>
     internal string Description { get; private set; } = "";
+
+    /// <inheritdoc cref="ImportCheck.OverwriteRefusal"/>
+    internal string? OverwriteRefusal { get; private set; }
 
     private static ReadOnlySpan<byte> WhiteSpace => " \t\r\n"u8;
 
@@ -25,8 +28,8 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         var start = await source.PeekAsync(UnpackedStream.Signature.Length, cancellationToken);
         var isPacked = start.Span.SequenceEqual(UnpackedStream.Signature);
         await using Stream content = isPacked ? new UnpackedStream(source, options.MaxUnpackedSizeMiB) : source;
-        var decoder = new TextDecoder(options, Notes);
-        await using var text = new DecodedStream(content, decoder);
+        await using var decoded = await Utf8Text.OpenAsync(content, options, cancellationToken);
+        await using var text = new SourceStream(decoded, copy: null);
         var sample = await text.PeekAsync(CsvLayout.SampleSizeBytes, cancellationToken);
         if (sample.Length < CsvLayout.SampleSizeBytes && sample.Span.TrimStart(WhiteSpace).IsEmpty)
         {
@@ -43,7 +46,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             yield return Complete(record);
         }
 
-        Description += $", {decoder.EncodingName}{(isPacked ? ", gzip" : "")}";
+        Description += $", {decoded.EncodingName}{(isPacked ? ", gzip" : "")}";
     }
 
     private static string NameOf(char delimiter) => delimiter switch
@@ -125,8 +128,9 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
 
             if (mapper is null)
             {
-                mapper = new CsvRecordMapper(layout, options, evidence.DecimalMarks, Notes);
-                rows.SiblingsColumn = mapper.SiblingsIndex;
+                mapper = new CsvRecordMapper(layout, options, Notes);
+                rows.SiblingsColumn = mapper.Header.SiblingsIndex;
+                OverwriteRefusal = mapper.Header.OverwriteRefusal;
                 continue;
             }
 
@@ -142,6 +146,12 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         if (previous is not null)
         {
             yield return mapper!.Map(previous, isLast: true);
+        }
+
+        // A pass that has met a literal quote has not seen all rows.
+        if (!isQuotingInDoubt || evidence.Quotes.LiteralLine is null)
+        {
+            mapper?.Complete();
         }
 
         // Rows may have ended early, and the next pass needs the whole copy of a pipe.
@@ -178,7 +188,10 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         if (evidence.Quotes.IsAmbiguous(row))
         {
             throw new ImportException(
-                row.Line, $"A quoted cell has lines that look like rows. Set {options.Names.Quotes} to say whether quotes enclose cells.");
+                row.Line, $"A quoted cell has lines that look like rows. Set {options.Names.Quotes} to say whether quotes enclose cells.")
+            {
+                Question = ImportQuestion.Quotes,
+            };
         }
 
         evidence.Quotes.AddRow(row, isHeader: row.Line == layout.Header.Line);

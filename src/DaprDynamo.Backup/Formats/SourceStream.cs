@@ -1,6 +1,6 @@
 namespace DaprDynamo.Backup.Formats;
 
-/// <summary>The original bytes of a file or pipe. The stream can look ahead, and can continue with other bytes after the end.</summary>
+/// <summary>The bytes of a file or pipe. The stream can look ahead, and can continue with other bytes after the end.</summary>
 /// <param name="input">The file. It is not disposed.</param>
 /// <param name="copy">Receives the bytes as they are read, so that a pipe can be read twice; null for no copy.</param>
 internal sealed class SourceStream(Stream input, Stream? copy) : AsyncReadStream

@@ -2,13 +2,19 @@ using DaprDynamo.Backup.Formats;
 
 namespace DaprDynamo.Portal.Transfers;
 
-/// <summary>The options of an import, as the user has typed them. An empty text leaves the option to detection.</summary>
+/// <summary>The options of an import, as the user has typed them. An empty text leaves the option unset.</summary>
 public sealed record ImportForm
 {
+    private static readonly (string Label, string Name)[] UsualEncodings =
+    [
+        ("Western European", "windows-1252"), ("Central European", "windows-1250"), ("Cyrillic", "windows-1251"),
+        ("Japanese", "shift_jis"), ("Simplified Chinese", "gbk"), ("Korean", "euc-kr"), ("UTF-16", "utf-16"),
+    ];
+
     /// <summary>The labels of the fields, which messages refer to.</summary>
     internal static ImportOptionNames Labels { get; } = new(
         "Key field", "Prefix to add", "Encoding", "Delimiter", "Columns to import", "Column types", "Decimal mark",
-        "Value field", "Expiry field", "Records path", "Decode from base64", "Quotes around cells");
+        "Value field", "Expiry field", "Records path", "Decode from base64", "Quotes around cells", "Accept the loss");
 
     /// <inheritdoc cref="ImportOptions.KeyField"/>
     public string KeyField { get; init; } = "";
@@ -46,8 +52,29 @@ public sealed record ImportForm
     /// <summary>The text for <see cref="ImportOptionParser.ParseEncoding"/>.</summary>
     public string Encoding { get; init; } = "";
 
+    /// <inheritdoc cref="ImportOptions.AllowsLoss"/>
+    public bool AllowsLoss { get; init; }
+
     /// <summary>The prefix of the keys to restore from a backup; empty for all keys. A backup uses no other option.</summary>
     public string RestoredPrefix { get; init; } = "";
+
+    /// <summary>Returns the usual answers to a question, each with its label and the form that it leads to.</summary>
+    internal IReadOnlyList<(string Label, ImportForm Form)> AnswersTo(ImportQuestion? question) => question switch
+    {
+        ImportQuestion.Encoding => [.. UsualEncodings.Select(usual => (usual.Label, this with { Encoding = usual.Name }))],
+        ImportQuestion.DecimalMark =>
+        [
+            ("Decimal point: 1,234.5", this with { DecimalMark = "point" }),
+            ("Decimal comma: 1.234,5", this with { DecimalMark = "comma" }),
+        ],
+        ImportQuestion.Quotes =>
+            [("Quotes enclose cells", this with { Quotes = "double" }), ("Quotes are text", this with { Quotes = "none" })],
+        ImportQuestion.Loss => [(Labels.AllowLoss, this with { AllowsLoss = true })],
+        _ => [],
+    };
+
+    /// <summary>Returns the options for another file. Answers about this file could misread that one, so they are removed.</summary>
+    internal ImportForm WithoutAnswers() => this with { Encoding = "", DecimalMark = "", Quotes = "", AllowsLoss = false };
 
     /// <exception cref="FormatException">A field has invalid text.</exception>
     internal ImportOptions ToOptions(string fileName, string temporaryDirectory) => new()
@@ -65,10 +92,11 @@ public sealed record ImportForm
         Delimiter = Delimiter.Length == 0 ? null : ImportOptionParser.ParseDelimiter(Delimiter),
         HasQuoting = string.IsNullOrWhiteSpace(Quotes) ? null : ImportOptionParser.ParseQuotes(Quotes),
         Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : ImportOptionParser.ParseEncoding(Encoding),
+        AllowsLoss = AllowsLoss,
         Names = new(
             $"'{Labels.Key}'", $"'{Labels.Prefix}'", $"'{Labels.Encoding}'", $"'{Labels.Delimiter}'", $"'{Labels.Columns}'",
             $"'{Labels.Types}'", $"'{Labels.DecimalMark}'", $"'{Labels.Value}'", $"'{Labels.Expiry}'", $"'{Labels.Records}'",
-            $"'{Labels.Base64}'", $"'{Labels.Quotes}'"),
+            $"'{Labels.Base64}'", $"'{Labels.Quotes}'", $"'{Labels.AllowLoss}'"),
         MaxUnpackedSizeMiB = UploadStore.MaxFileSizeMiB,
         TemporaryDirectory = temporaryDirectory,
     };

@@ -46,12 +46,16 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
     /// <summary>The fields that could hold the key, if <see cref="Error"/> asks for one.</summary>
     internal IReadOnlyList<string> KeyCandidates { get; private set; } = [];
 
+    /// <summary>The decision that <see cref="Error"/> asks for; null if it asks for none.</summary>
+    internal ImportQuestion? Question { get; private set; }
+
     /// <summary>The outcome of the latest write or dry run; null if there has been none with the current options.</summary>
     internal TransferOutcome? Outcome { get; private set; }
 
-    /// <summary>Replaces the file, and checks it with the options that were used last.</summary>
+    /// <summary>Replaces the file, and checks it with the options that were used last, except the answers about that file.</summary>
     internal Task OpenAsync(string name, long sizeBytes, Func<Stream> open)
     {
+        Form = Form.WithoutAnswers();
         Plan = null;
         return StartAsync(async token =>
         {
@@ -83,6 +87,12 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
     {
         if (Step != ImportStep.None || Plan is not { } plan)
         {
+            return Task.CompletedTask;
+        }
+
+        if (overwrites && plan.Check.OverwriteRefusal is { } refusal)
+        {
+            (Error, Outcome) = (refusal, null);
             return Task.CompletedTask;
         }
 
@@ -128,7 +138,7 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
     private async Task RunAfterAsync(Task previous, Func<CancellationToken, Task> step, CancellationToken cancellationToken)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        (Error, KeyCandidates, Outcome, _progress, _waitReason) = (null, [], null, 0, null);
+        (Error, KeyCandidates, Question, Outcome, _progress, _waitReason) = (null, [], null, null, 0, null);
         try
         {
             await step(cancellationToken);
@@ -137,6 +147,7 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
         {
             Error = message;
             KeyCandidates = (failure as ImportException)?.KeyCandidates ?? [];
+            Question = (failure as ImportException)?.Question;
         }
         finally
         {

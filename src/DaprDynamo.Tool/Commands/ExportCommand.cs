@@ -23,22 +23,25 @@ internal static class ExportCommand
         var prefix = TransferArguments.CreatePrefixOption("Export only the keys with this prefix.");
         var format = FormatArguments.CreateFormatOption("The format. Default: the file's extension, or jsonl if there is none.");
         var columns = FormatArguments.CreateColumnsOption(
-            "For CSV: the properties of the values that become columns after the key. Default: the whole value, as JSON.");
-        var spreadsheet = new Option<bool>("--spreadsheet")
+            "For CSV: write a report with these properties as columns. It cannot replace keys. Default: the whole value, as JSON.");
+        var plain = new Option<bool>("--plain")
         {
-            Description = "Write CSV whose keys and values, such as 00123, survive opening and saving in a spreadsheet.",
+            Description = "For CSV that a program reads: omit the apostrophes that keep a spreadsheet from changing text such as 00123.",
         };
+
+        // CSV is for spreadsheets by default, but scripts that follow the manual of 0.7.0 say so.
+        var spreadsheet = new Option<bool>("--spreadsheet") { Hidden = true };
         var decode = KeyArguments.CreateDecodeOption("The file cannot be imported.");
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the file if it exists, once the export has finished." };
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, format, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
+            file, prefix, format, plain, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
-            var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(spreadsheet));
+            var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(plain), run.ValueOf(spreadsheet));
             var chosenColumns = run.ValueOf(columns) ?? [];
             var decodes = run.ValueOf(decode);
             if (decodes && chosenFormat.IsTable())
@@ -79,11 +82,15 @@ internal static class ExportCommand
         });
     }
 
-    private static DataFormat ChooseFormat(DataFormat? named, bool isForSpreadsheet) => named switch
+    private static DataFormat ChooseFormat(DataFormat? named, bool isPlain, bool isForSpreadsheet) => named switch
     {
-        _ when !isForSpreadsheet => named ?? DataFormat.JsonLines,
-        null or DataFormat.Csv => DataFormat.Spreadsheet,
-        _ => throw new ToolException("--spreadsheet applies only to CSV. Name a .csv file, or use --format csv.", ExitCodes.BadArguments),
+        _ when isPlain && isForSpreadsheet =>
+            throw new ToolException("--plain and --spreadsheet cannot be combined.", ExitCodes.BadArguments),
+        not DataFormat.Csv when !isPlain && !isForSpreadsheet => named ?? DataFormat.JsonLines,
+        null or DataFormat.Csv => isPlain ? DataFormat.Csv : DataFormat.Spreadsheet,
+        _ => throw new ToolException(
+            $"{(isPlain ? "--plain" : "--spreadsheet")} applies only to CSV. Name a .csv file, or use --format csv.",
+            ExitCodes.BadArguments),
     };
 
     /// <summary>Returns the format of a file name. An unknown extension is an error, because people.xlsx must not get JSON.</summary>

@@ -8,7 +8,7 @@ namespace DaprDynamo.Tool.Commands;
 internal sealed class ImportArguments
 {
     private readonly Option<string?> _key = CreateNameOption(
-        "--key", "The column or property that holds the keys. Omit it for a file that 'export', Consul or etcd wrote.");
+        "--key", "The column or property that holds the keys, or several, as in pk,sk. Omit it for a file of 'export', Consul or etcd.");
     private readonly Option<string?> _value =
         CreateNameOption("--value", "The column or property that holds the values. Default: each whole record becomes a value.");
     private readonly Option<string?> _expiry =
@@ -45,12 +45,19 @@ internal sealed class ImportArguments
     }.Require(text => text is "double" or "none", text => $"--quotes must be double or none, not '{text}'.");
     private readonly Option<Encoding?> _encoding = FormatArguments.CreateParsedOption<Encoding?>(
         "--encoding",
-        "The file's encoding, such as windows-1251. Default: detected among UTF-8, UTF-16, UTF-32 and Windows-1252.",
+        "The file's encoding, such as windows-1252. Default: that of the byte order mark, or UTF-8.",
         "name",
         ImportOptionParser.ParseEncoding);
+    private readonly Option<bool> _allowLoss = new("--allow-loss")
+    {
+        Description = "Import a file although it shows a loss: missing pages, rounded numbers, etcd's leases or Consul's flags.",
+    };
 
     internal IEnumerable<Option> All =>
-        [_key, _value, _expiry, _records, _base64, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _quotes, _encoding];
+    [
+        _key, _value, _expiry, _records, _base64, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _quotes, _encoding,
+        _allowLoss,
+    ];
 
     internal ImportOptions ToOptions(Invocation run, string path) => new()
     {
@@ -67,6 +74,7 @@ internal sealed class ImportArguments
         Delimiter = run.ValueOf(_delimiter),
         HasQuoting = run.ValueOf(_quotes) is { } quotes ? ImportOptionParser.ParseQuotes(quotes) : null,
         Encoding = run.ValueOf(_encoding),
+        AllowsLoss = run.ValueOf(_allowLoss),
     };
 
     private static Option<string?> CreateNameOption(string name, string description) =>

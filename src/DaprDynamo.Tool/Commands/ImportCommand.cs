@@ -39,6 +39,11 @@ internal static class ImportCommand
             await using var data = await CheckAsync(run, input, reading.ToOptions(run, run.ValueOf(file)));
             var check = data.Check;
             var isDryRun = run.ValueOf(dryRun);
+            if (run.ValueOf(overwrite) && check.OverwriteRefusal is { } refusal)
+            {
+                throw new ToolException($"{refusal} Without --overwrite, it adds the absent keys. Nothing was imported.");
+            }
+
             await PrintFindingsAsync(run, check);
             if (check.InvalidCount > 0 && !run.ValueOf(skipInvalid))
             {

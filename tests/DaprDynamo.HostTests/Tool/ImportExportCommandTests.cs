@@ -119,6 +119,33 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     }
 
     [Fact]
+    public async Task Default_CSV_export_keeps_a_spreadsheet_from_converting_text()
+    {
+        (await _tool.RunAsync("put", $"{_prefix}00123", "9007199254740993")).ShouldSucceed();
+
+        (await _tool.RunAsync("export", PathOf("keys.csv"), "--prefix", _prefix)).ShouldSucceed();
+
+        Assert.Equal($"'{_prefix}00123,'9007199254740993,,", (await File.ReadAllLinesAsync(PathOf("keys.csv")))[1]);
+    }
+
+    [Theory]
+    [InlineData("name", "")]
+    [InlineData("name", "--plain")]
+    [InlineData("value", "--spreadsheet")]
+    public async Task Export_of_some_columns_does_not_replace_values(string column, string option)
+    {
+        const string Value = """{"name":"Ann","value":"7","phone":"555"}""";
+        (await _tool.RunAsync("put", $"{_prefix}a", Value)).ShouldSucceed();
+        string[] export = ["export", PathOf("report.csv"), "--prefix", _prefix, "--columns", column];
+        (await _tool.RunAsync(option.Length > 0 ? [.. export, option] : export)).ShouldSucceed();
+
+        (await _tool.RunAsync("import", PathOf("report.csv"), "--overwrite")).ShouldEndWith(ExitCodes.Failed);
+        (await _tool.RunAsync("import", PathOf("report.csv"))).ShouldSucceed();
+
+        Assert.Equal(Value, (await _tool.RunAsync("get", $"{_prefix}a")).Output.TrimEnd());
+    }
+
+    [Fact]
     public async Task Existing_file_is_replaced_only_on_request_and_by_a_finished_export()
     {
         (await _tool.RunAsync("put", $"{_prefix}a", "7")).ShouldSucceed();
@@ -138,6 +165,8 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [InlineData("names no format", "export", "people.xlsx")]
     [InlineData("--columns applies only to CSV", "export", "people.json", "--columns", "name")]
     [InlineData("--spreadsheet applies only to CSV", "export", "people.json", "--spreadsheet")]
+    [InlineData("--plain applies only to CSV", "export", "people.json", "--plain")]
+    [InlineData("cannot be combined", "export", "people.csv", "--plain", "--spreadsheet")]
     [InlineData("use --format json", "export", "--json")]
     [InlineData("use --format json", "export", "/dev/stdout", "--json")]
     [InlineData("--overwrite applies only to a file", "export", "--overwrite")]

@@ -41,7 +41,6 @@ public sealed class CsvImportTests
     [InlineData("Title\nid,v\n1,a", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 2.")]
     [InlineData("ID\nid;v\n1;a", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 2.")]
     [InlineData("Id\n\nid\tv\n1\ta", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 3.")]
-    [InlineData("id,v\n1.23E+11,a", """{"id":"1.23E+11","v":"a"}""", "Line 2: The key has the form 1.23E+11.")]
     public async Task Cell_keeps_its_text_unless_a_note_says_otherwise(string text, string value, string note)
     {
         var run = await ImportRun.OfAsync(text, ImportRun.ById);

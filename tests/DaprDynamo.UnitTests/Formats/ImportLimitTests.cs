@@ -100,7 +100,7 @@ public sealed class ImportLimitTests
         using var compressed = new MemoryStream();
         await using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
         {
-            await gzip.WriteAsync(ImportOptionParser.ParseEncoding(encoding).GetBytes(string.Join('\n', lines)));
+            await gzip.WriteAsync(ImportOptionParser.ParseEncoding(encoding).GetBytes('\uFEFF' + string.Join('\n', lines)));
         }
 
         // A decompressing stream cannot seek, like a pipe.

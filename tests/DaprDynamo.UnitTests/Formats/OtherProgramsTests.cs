@@ -20,9 +20,9 @@ public sealed class OtherProgramsTests
     [Theory]
     [InlineData("consul-kv-export.json", "'consul kv export'", "Line 17: The key has flags")]
     [InlineData("etcd-get.json", "'etcdctl get -w json'", "The key has a lease.")]
-    public async Task Export_of_a_key_value_store_needs_no_options(string file, string format, string loss)
+    public async Task Export_of_a_key_value_store_is_recognized(string file, string format, string loss)
     {
-        var run = await ImportAsync(file, new ImportOptions());
+        var run = await ImportAsync(file, new() { AllowsLoss = true });
 
         Assert.Equal(Settings, run.Lines);
         Assert.Contains($"The file is read as the output of {format}.", run.Notes, StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public sealed class OtherProgramsTests
     [InlineData("mongo.csv", "_id", 2, "as in mongoexport's CSV")]
     public async Task Note_names_what_the_import_lacks(string file, string? key, int keyCount, string note)
     {
-        var run = await ImportAsync(file, new() { KeyField = key });
+        var run = await ImportAsync(file, new() { KeyField = key, AllowsLoss = true });
 
         Assert.Equal(keyCount, run.Entries.Count);
         Assert.Contains(note, run.Notes, StringComparison.Ordinal);

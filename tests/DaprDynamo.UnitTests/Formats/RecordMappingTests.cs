@@ -40,10 +40,6 @@ public sealed class RecordMappingTests
         { """{"Item":{"id":{"S":"a"},"n":1}}""", ById, "Line 1: '1' is not a DynamoDB attribute" },
     };
 
-    [Fact]
-    public async Task Table_with_another_key_column_is_not_taken_for_a_spreadsheet_export() =>
-        Assert.Contains("'007", Assert.Single((await ImportRun.OfAsync("'key,id\n'007,1", ById)).Lines), StringComparison.Ordinal);
-
     [Theory]
     [MemberData(nameof(Mistakes), DisableDiscoveryEnumeration = true)]
     public async Task Option_that_does_not_fit_the_file_is_reported(string text, ImportOptions options, string message) =>

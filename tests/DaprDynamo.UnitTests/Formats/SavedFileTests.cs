@@ -53,8 +53,7 @@ public sealed class SavedFileTests
 
     public static TheoryData<string, bool> Encodings => new()
     {
-        { "utf-8", false }, { "utf-8", true }, { "utf-16LE", true }, { "utf-16LE", false }, { "utf-16BE", true }, { "utf-16BE", false },
-        { "utf-32LE", true }, { "utf-32BE", true }, { "windows-1252", false },
+        { "utf-8", false }, { "utf-8", true }, { "utf-16LE", true }, { "utf-16BE", true }, { "utf-32LE", true }, { "utf-32BE", true },
     };
 
     public static TheoryData<string> LayoutNames => [.. Layouts.Keys];
@@ -103,54 +102,14 @@ public sealed class SavedFileTests
     }
 
     [Theory]
-    [InlineData("windows-1251", "Анна Иванова")]
-    [InlineData("windows-1251", "да")]
-    [InlineData("windows-1250", "Michał Wałęsa")]
-    [InlineData("windows-1253", "Αθήνα")]
-    [InlineData("macintosh", "Renée Müller")]
-    [InlineData("cp850", "Jürgen")]
-    [InlineData("shift_jis", "表示カタカナ")]
-    [InlineData("gbk", "王芳")]
-    [InlineData("euc-kr", "김민준")]
-    public async Task Other_legacy_encoding_is_rejected_with_its_line_until_it_is_named(string name, string text)
-    {
-        var encoding = ImportOptionParser.ParseEncoding(name);
-        var content = encoding.GetBytes($"id,name\r\n1,Ann\r\n2,{text}\r\n");
-
-        var error = await ImportRun.FirstErrorAsync(content, ImportRun.ById);
-        Assert.StartsWith("Line 3: The encoding is unknown or mixed", error, StringComparison.Ordinal);
-        var named = await ImportRun.OfAsync(content, ImportRun.ById with { Encoding = encoding });
-        Assert.Equal($$"""2={"id":"2","name":"{{text}}"}""", named.Lines.Last());
-    }
-
-    [Theory]
-    [InlineData("São João, informação à beça")]
-    [InlineData("«\u00A0Été\u00A0», cœur, l’œuf…")]
-    [InlineData("„Gruß“ aus der Straße – 20 °C, 5 m², 3 µm, ½ kg, £5, ©")]
-    [InlineData("päättää, Þórður, ¿Qué? 1ª, nº1, ÅSA ØSTERGÅRD")]
-    public async Task Western_text_is_read_as_Windows_1252_with_a_note(string text)
-    {
-        var run = await ImportRun.OfAsync(ImportOptionParser.ParseEncoding("1252").GetBytes($"id;name\n1;{text}\n"), ImportRun.ById);
-
-        Assert.Equal([$$"""1={"id":"1","name":"{{text}}"}"""], run.Lines);
-        Assert.StartsWith("Line 2: The file is not UTF-8, so it was read as Windows-1252", run.Notes, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("utf-8", "windows-1252")]
-    [InlineData("windows-1252", "utf-8")]
-    [Trait("Tier", "Second")]
-    public async Task Change_of_encoding_far_into_a_file_is_reported_with_its_line(string first, string second)
+    [InlineData("")]
+    [InlineData("\uFEFF")]
+    public async Task Invalid_byte_far_into_a_file_is_reported_with_a_line_near_it(string mark)
     {
         var filler = string.Concat(Enumerable.Range(2, 40_000).Select(id => $"{id},Ann\r\n"));
-        byte[] content =
-        [
-            .. ImportOptionParser.ParseEncoding(first).GetBytes($"id,name\r\n1,Zoë\r\n{filler}"),
-            .. ImportOptionParser.ParseEncoding(second).GetBytes("x,Zoë\r\n"),
-        ];
+        byte[] content = [.. Encoding.UTF8.GetBytes($"{mark}id,name\r\n1,Zoë\r\n{filler}"), .. Encoding.Latin1.GetBytes("x,Zoë\r\n")];
 
-        var error = await ImportRun.FirstErrorAsync(content, ImportRun.ById);
-        Assert.StartsWith("Line 40003: The encoding is unknown or mixed", error, StringComparison.Ordinal);
+        Assert.Matches(@"0xEB, on line (39\d{3}|4000[0-3]) ", await ImportRun.FirstErrorAsync(content, ImportRun.ById));
     }
 
     [Theory]
@@ -159,7 +118,8 @@ public sealed class SavedFileTests
     [InlineData("1F8B0800", "The gzip file is cut off")]
     [InlineData("", "The file is empty.")]
     [InlineData("EFBBBF0D0A", "The file is empty.")]
-    [InlineData("FFFE690064000A0031", "Line 2: The text is not valid utf-16")]
+    [InlineData("FFFE690064000A0031", "not valid utf-16")]
+    [InlineData("69640AC3", "not valid utf-8")]
     public async Task File_that_is_not_text_is_rejected_with_the_cause(string hex, string cause) =>
         Assert.Contains(cause, await ImportRun.FirstErrorAsync(Convert.FromHexString(hex), ImportRun.ById), StringComparison.Ordinal);
 

@@ -41,16 +41,6 @@ public sealed class TsvQuoteTests
         Assert.Equal((21, first), (run.Entries.Count, TextsOf(run)[0]));
     }
 
-    [Fact]
-    public async Task Decimal_mark_of_a_later_row_still_applies()
-    {
-        var options = ImportRun.ById with { ValueField = "n", Types = [("n", CellType.Number)] };
-
-        var run = await ImportRun.OfAsync("id\t\"x\" y\tn\n1\ta\t1.234\n2\tb\t2,5\n", options);
-
-        Assert.Equal(["1=1234", "2=2.5"], run.Lines);
-    }
-
     [Theory]
     [InlineData(null, "Hello", 1)]
     [InlineData(true, "Hello", 0)]

@@ -42,6 +42,38 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
         Assert.Equal("done: 1 key written, 1 left unchanged because the key exists, 1 skipped as invalid", entry.Outcome);
     }
 
+    [Theory]
+    [InlineData("id,v\n1,Plzeň", "", "Central European", "\"Plzeň\"")]
+    [InlineData("id,v\n1,\"1,250\"", "v=number", "Decimal comma: 1.234,5", "1.250")]
+    [InlineData("id,v\n1,\"a", "", "Quotes are text", "\"\\\"a\"")]
+    [InlineData("id,v\n1,1.2E+11", "", "Accept the loss", "\"1.2E+11\"")]
+    public async Task Doubtful_file_offers_answers_that_apply_only_to_it(string text, string types, string answer, string value)
+    {
+        var content = ImportOptionParser.ParseEncoding("windows-1250").GetBytes(text);
+        await using var session = fixture.CreateSession(await fixture.SignInAsync(OperatorToken));
+        await session.ChangeAsync(new() { KeyField = "id", ValueField = "v", Types = types });
+        await OpenAsync(session, "first.csv", content);
+
+        await session.ChangeAsync(session.Form.AnswersTo(session.Question).Single(offered => offered.Label == answer).Form);
+        Assert.Equal($"1={value}", ImportRun.Format(Assert.Single(session.Plan!.Check.Preview)));
+
+        await OpenAsync(session, "second.csv", content);
+        Assert.Null(session.Plan);
+    }
+
+    [Fact]
+    public async Task Export_of_some_columns_does_not_replace_values()
+    {
+        await fixture.Client.CreateAsync($"{_prefix}1", "old");
+        await using var session = fixture.CreateSession(await fixture.SignInAsync(OperatorToken));
+        await OpenAsync(session, "report.csv", $"'key,name\n'{_prefix}1,Ann\n");
+
+        await session.WriteAsync(overwrites: true, isDryRun: false);
+
+        Assert.Equal("\"old\"", await ReadAsync("1"));
+        Assert.NotNull(session.Error);
+    }
+
     [Fact]
     public async Task Gzip_file_that_is_no_backup_is_imported_with_the_fields_of_the_form()
     {

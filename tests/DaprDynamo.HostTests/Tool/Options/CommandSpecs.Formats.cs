@@ -11,7 +11,8 @@ internal static partial class CommandSpecs
             ["--prefix"] = new(t => t.Has("--columns") ? $"{t.Prefix}none" : t.Prefix, t => t.Prints(t.Prefix)),
             ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).Contains("key,", StringComparison.Ordinal)),
             ["--spreadsheet"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("'key,", StringComparison.Ordinal)),
-            ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "key,name\r\n"),
+            ["--plain"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("key,", StringComparison.Ordinal)),
+            ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "'key,name\r\n"),
             ["--decode"] = Flag(t => File.ReadAllText(ExportFileOf(t)).Contains("decodedValue", StringComparison.Ordinal)),
             ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
@@ -26,7 +27,7 @@ internal static partial class CommandSpecs
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
             ["--format", "--columns", "--overwrite"], ["--format", "--spreadsheet"], ["--address", "--port"],
-            ["--decode"], ["--decode", "--format"],
+            ["--format", "--plain"], ["--decode"], ["--decode", "--format"],
         ],
         Exclusive = [["--decode", "--format"]],
     };
@@ -49,6 +50,7 @@ internal static partial class CommandSpecs
             ["--type"] = Reads(_ => "n=number"),
             ["--decimal"] = Reads(_ => "comma"),
             ["--columns"] = Reads(_ => "N,text"),
+            ["--allow-loss"] = FaultFlag,
             ["--skip-invalid"] = FaultFlag,
         };
         var mapping = new OptionTable
@@ -91,7 +93,7 @@ internal static partial class CommandSpecs
 
         static string WriteTable(Trial trial)
         {
-            File.WriteAllBytes(trial.File, [.. "id:n:text\na:1,5:"u8, 0xE4, 0xE0, .. "\nz:2:\"b\n:3:c\n"u8]);
+            File.WriteAllBytes(trial.File, [.. "id:n:text\na:1,5:"u8, 0xE4, 0xE0, .. "\nz:2:\"b\n:3:c\nz:4:1E+11\n"u8]);
             return trial.File;
         }
     }

@@ -20,6 +20,7 @@ public sealed class TransferPageTests(PortalFixture portal)
         var file = new FilePayload { Name = "people.csv", MimeType = "text/csv", Buffer = content };
 
         await ChooseAsync(tab, file);
+        await tab.Button("Western European").ClickAsync();
         await tab.Button("id").ClickAsync();
         await Expect(tab.Field("Key field")).ToHaveValueAsync("id");
         await tab.Field("Prefix to add").FillAsync(prefix);
