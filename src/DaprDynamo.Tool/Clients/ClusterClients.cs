@@ -47,6 +47,9 @@ internal sealed class ClusterClients : IAsyncDisposable
     /// <summary>The best of <see cref="Nodes"/>, and the only one that is asked to start a change.</summary>
     internal NodeAddress Node => Nodes[0];
 
+    /// <summary>The addresses in use, by which a user recognizes the cluster.</summary>
+    internal string Name => AddressList.Format(Nodes.Select(static node => node.Uri));
+
     /// <inheritdoc cref="AddressSelection.Obstacles"/>
     internal IReadOnlyList<string> Obstacles => _selection.Obstacles;
 

@@ -49,7 +49,7 @@ internal sealed record ClusterConnectionSettings(IReadOnlyList<Uri> Addresses, s
         {
             { Address: { } text } => AddressList.Parse(text),
             { LocalPort: not null } => [],
-            _ => Known(AddressVariable) is { } named ? AddressList.Parse(named) : savedAddresses,
+            _ => SelectingVariable.Read(variable, AddressVariable) is { } named ? AddressList.Parse(named) : savedAddresses,
         };
         var usable = AllowsSavedTokens(savedAddresses, addresses) ? saved : new SavedSettings();
         string? Local(string name) => addresses.Count == 0 ? Known(name) : null;

@@ -135,7 +135,7 @@ internal static class DeleteCommand
                 return ExitCodes.Success;
             }
 
-            await run.Terminal.ConfirmAsync($"Delete {matches}?");
+            await run.Terminal.ConfirmAsync(cluster.Name, $"Delete {matches}?");
         }
 
         var count = await run.Terminal.RunWritesAsync(

@@ -39,7 +39,8 @@ internal static class LostRecordsCommand
             var pending = reports.FindAll(report => run.ValueOf(acknowledge) && report.Response.Unacknowledged > 0);
             if (pending.Count > 0 && !run.ValueOf(yes))
             {
-                await run.Terminal.ConfirmAsync("Acknowledge these losses? The keys will then look as if they had been deleted.");
+                await run.Terminal.ConfirmAsync(
+                    cluster.Name, "Acknowledge these losses? The keys will then look as if they had been deleted.");
             }
 
             foreach (var report in pending)

@@ -110,7 +110,7 @@ internal sealed class PurgeCommand
         var isDryRun = run.ValueOf(_dryRun);
         if (!isDryRun && !run.ValueOf(_yes))
         {
-            await run.Terminal.ConfirmAsync($"Permanently remove {DescribeSelection(run)}?");
+            await run.Terminal.ConfirmAsync(cluster.Name, $"Permanently remove {DescribeSelection(run)}?");
         }
 
         WorkflowStatus? status = run.ValueOf(_status) is { } name ? StatusByName[name] : null;

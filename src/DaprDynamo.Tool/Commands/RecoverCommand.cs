@@ -40,7 +40,7 @@ internal static class RecoverCommand
 
             if (!run.ValueOf(yes))
             {
-                await run.Terminal.ConfirmAsync($"Permanently remove {string.Join(", ", plan.Lost)}?");
+                await run.Terminal.ConfirmAsync(cluster.Name, $"Permanently remove {string.Join(", ", plan.Lost)}?");
             }
 
             await ExecuteAsync(run, cluster, plan);

@@ -32,7 +32,7 @@ internal static class RemoveCommand
 
             if (!run.ValueOf(yes))
             {
-                await run.Terminal.ConfirmAsync($"Remove {id}? The node can rejoin only with an empty data folder.");
+                await run.Terminal.ConfirmAsync(cluster.Name, $"Remove {id}? The node can rejoin only with an empty data folder.");
             }
 
             await run.ChangeMembersAsync(cluster, changes => changes.RemoveAsync(id, run.ValueOf(force), run.Stopping));

@@ -37,6 +37,7 @@ internal static class RescheduleCommand
             if (!run.ValueOf(yes))
             {
                 await run.Terminal.ConfirmAsync(
+                    cluster.Name,
                     $"Unfinished activities will run again. Are all sidecars of {KeyText.Format(application.AppId)} stopped?");
             }
 

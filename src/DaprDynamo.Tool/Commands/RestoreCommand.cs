@@ -66,7 +66,7 @@ internal static class RestoreCommand
             await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file), moments);
             RejectIfShrunk(source);
             await using var cluster = await run.ConnectAsync();
-            var restore = new RestoreSteps(run, transfer, cluster.Keys, source.Content, filter)
+            var restore = new RestoreSteps(run, transfer, cluster, source.Content, filter)
             {
                 Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra) || moments.Since is not null,
                 Salvages = run.ValueOf(salvage),

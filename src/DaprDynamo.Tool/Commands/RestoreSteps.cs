@@ -5,6 +5,7 @@ using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
@@ -24,7 +25,7 @@ internal sealed record RestoreOutcome(RestoreResult Result, bool IsDryRun, Extra
 }
 
 /// <summary>Runs the steps of <c>restore</c> with a progress display, and says after a failure what has been changed.</summary>
-internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, DaprDynamoClient client, Stream input, KeyFilter filter)
+internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, ClusterClients cluster, Stream input, KeyFilter filter)
 {
     internal bool Overwrites { get; init; }
 
@@ -48,7 +49,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
                 CreatesUnconditionally = IsFast,
                 AppliesChanges = AppliesChanges,
             };
-            var job = new RestoreJob(client.ExtendLimits(), options)
+            var job = new RestoreJob(cluster.Keys.ExtendLimits(), options)
             {
                 Prefix = filter.Prefix,
                 ExcludedPrefixes = filter.ExcludedPrefixes,
@@ -126,7 +127,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
     {
         try
         {
-            return await ExtraKeys.FindAsync(client, input, filter, transfer.ToSourceOptions(run, progress), run.Stopping);
+            return await ExtraKeys.FindAsync(cluster.Keys, input, filter, transfer.ToSourceOptions(run, progress), run.Stopping);
         }
         catch (BackupFileException unusable)
         {
@@ -147,7 +148,8 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
 
         var scope = prefix.Length > 0 ? KeyText.DescribePrefix(prefix) : " of the whole cluster";
         var deleted = CountText.OfKeys(predicted.Deleted!.Value.Count);
-        await run.Terminal.ConfirmAsync($"Delete {deleted}{scope}, and restore {CountText.OfKeys(predicted.Result.Report.Written)}?");
+        await run.Terminal.ConfirmAsync(
+            cluster.Name, $"Delete {deleted}{scope}, and restore {CountText.OfKeys(predicted.Result.Report.Written)}?");
     }
 
     private async Task<ExtraKeyCount> DeleteAsync(ExtraKeys extra, KeyProgress progress)

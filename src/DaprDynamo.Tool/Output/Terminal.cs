@@ -73,15 +73,17 @@ internal sealed record Terminal
     internal Task WriteMessageAsync(string message) => Error.WriteLineAsync(PlainText.EscapeControlCharacters(message));
 
     /// <summary>Prompts the user to confirm an irreversible action.</summary>
+    /// <param name="cluster">The cluster that would change. It may come from saved settings that the user has forgotten.</param>
     /// <exception cref="ToolException">The user declined, or standard input is not a terminal.</exception>
-    internal async Task ConfirmAsync(string question)
+    internal async Task ConfirmAsync(string cluster, string question)
     {
+        var prompt = $"Cluster {cluster}: {question}";
         if (!IsStdinTerminal)
         {
-            throw new ToolException($"{question} Add --yes to confirm without a prompt.", ExitCodes.BadArguments);
+            throw new ToolException($"{prompt} Add --yes to confirm without a prompt.", ExitCodes.BadArguments);
         }
 
-        await Error.WriteAsync($"{PlainText.EscapeControlCharacters(question)} [y/N] ");
+        await Error.WriteAsync($"{PlainText.EscapeControlCharacters(prompt)} [y/N] ");
         var answer = await In.ReadLineAsync();
         if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
         {

@@ -22,9 +22,10 @@ internal sealed class SettingsFile(string path)
     internal string Path => path;
 
     /// <summary>Returns the file that <see cref="PathVariable"/> names, or else the one in the user's application data folder.</summary>
+    /// <exception cref="ToolException">The variable is empty.</exception>
     internal static SettingsFile Find(Func<string, string?> variable)
     {
-        if (variable(PathVariable) is { Length: > 0 } named)
+        if (SelectingVariable.Read(variable, PathVariable) is { } named)
         {
             return new(System.IO.Path.GetFullPath(named));
         }
