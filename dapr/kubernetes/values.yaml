@@ -148,8 +148,7 @@ backup:
     # Server-side encryption: AES256, or aws:kms with an optional key. If empty, the bucket's setting applies.
     encryption: ""
     kmsKey: ""
-  # Whether to save the state of one moment, which pauses writes briefly. A backup to S3 then
-  # needs ephemeral storage of its own size, so with a limit on that, add "--consistent" to the arguments yourself.
+  # If false, a job that cannot get the state of one moment saves a backup that may hold part of a transaction, instead of failing.
   consistent: true
   # The number of backups to keep. The newest complete one always stays. If 0, the job never deletes a backup.
   keep: 0
@@ -160,6 +159,7 @@ backup:
   arguments: []
   image:
     repository: daprdynamo-tool
+  # With S3, a backup or a restore needs ephemeral storage of up to twice the backup's size.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}

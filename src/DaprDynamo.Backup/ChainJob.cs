@@ -39,7 +39,7 @@ public sealed class ChainJob
     /// <summary>Returns whether a later request may succeed without an operator's action.</summary>
     public static bool IsTransient(DaprDynamoException failure) => RetryWindow.IsTransient(failure, hasReachedCluster: true);
 
-    /// <summary>Throws unless the caller may pause writes. A full backup would only become a plain one.</summary>
+    /// <summary>Throws unless the caller may pause writes. Every full backup would fail without that.</summary>
     /// <exception cref="DaprDynamoException">The nodes have rejected the request permanently.</exception>
     public async Task RequireRightToPauseAsync(CancellationToken cancellationToken)
     {

@@ -95,10 +95,8 @@ spec:
 {{- /* Without pruning, a file on the volume is named after its job, which ends with its time in minutes since 1970. */}}
 {{- $isNamedAfterJob := and (empty $backup.keep) (not $backup.follow) }}
 {{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" $isNamedAfterJob)) }}
-{{- /* Leave the option out where it would fail the job: a pod that exceeds its storage limit is evicted. */}}
-{{- $hasStorageLimit := and $s3.url (get (($backup.resources).limits | default dict) "ephemeral-storage") }}
-{{- if not (or (eq (toString $backup.consistent) "false") $hasStorageLimit) }}
-{{- $arguments = append $arguments "--consistent" }}
+{{- if eq (toString $backup.consistent) "false" }}
+{{- $arguments = append $arguments "--allow-inconsistent" }}
 {{- end }}
 {{- with $backup.keep }}
 {{- $arguments = append $arguments (printf "--keep=%d" (int .)) }}

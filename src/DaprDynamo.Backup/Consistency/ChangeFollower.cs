@@ -19,8 +19,8 @@ internal delegate Task<BackupChangesResponse> BackupRoundSender(
 /// <item>Between pages, it periodically catches up with the changes of the keys scanned so far, because the logs are bounded.</item>
 /// <item>After the scan, it reads changes until few are left, or their number no longer falls. Then it asks for a pause.</item>
 /// </list>
-/// If it has to give up, it still completes the scan, which is a plain backup. An increment takes only the last two steps, from the
-/// position of an earlier moment.
+/// If it has to give up, it still completes the scan, for a caller that accepts one. An increment takes only the last two steps, from
+/// the position of an earlier moment.
 /// </summary>
 internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, TransferOptions options)
 {

@@ -16,8 +16,8 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     public DateTimeOffset? ConsistentAt { get; init; }
 
     /// <summary>
-    /// Why the backup is not of one moment, in sentences. Null if it is, and for a plain backup during which no transaction is known to
-    /// have run.
+    /// Why the backup is not of one moment, in sentences. Null if it is. An earlier release's backup may have neither this nor a moment,
+    /// if no transaction is known to have run during it.
     /// </summary>
     public string? NotConsistentReason { get; init; }
 

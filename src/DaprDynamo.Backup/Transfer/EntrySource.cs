@@ -25,7 +25,6 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private string? _firstSkippedKey;
     private long _skippedKeyCount;
     private long _lostRecordCount;
-    private long? _lastTransactionCount;
 
     /// <summary>
     /// The ID of the cluster that every page must come from. Unless it is set in advance, the first page sets it. It stays null for a
@@ -47,9 +46,6 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     /// <summary>Whether any request has succeeded, so that a failed connection is worth a retry.</summary>
     internal bool HasReachedCluster { get; set; }
 
-    /// <summary>Whether a transaction has written several keys, with any prefix, during a reading of all replicas.</summary>
-    internal bool HaveTransactionsRun { get; private set; }
-
     /// <summary>Reads the entries.</summary>
     /// <exception cref="DegradedClusterException">Not every replica could be read, or hints remained, until the retry timeout.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
@@ -66,7 +62,6 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             var page = await ReadPageAsync(after, cancellationToken);
             await YieldIfBusyAsync(page, options.Time.GetElapsedTime(startedAt), cancellationToken);
             await _rate.WaitAsync(page.Entries.Count, cancellationToken);
-            NoteTransactions(page.Coverage);
             yield return new(page.Entries.Select(ToEntry), page.Next, IsDegraded: Warnings.Count > 0);
             after = page.Next;
         }
@@ -82,16 +77,6 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
         return page is { Coverage.IsNodeBusy: true, Next: not null }
             ? Task.Delay(pause < MaxBusyPause ? pause : MaxBusyPause, options.Time, cancellationToken)
             : Task.CompletedTask;
-    }
-
-    /// <summary>Compares only the counts to which all members have contributed.</summary>
-    private void NoteTransactions(ReplicaCoverageResponse? coverage)
-    {
-        if (coverage is { UnreadNodes: [], TransactionsBefore: var before, TransactionsAfter: var after })
-        {
-            HaveTransactionsRun |= before > _lastTransactionCount || after > before;
-            _lastTransactionCount = after;
-        }
     }
 
     private async Task<KeyEntryPage<RawJson>> ReadPageAsync(string after, CancellationToken cancellationToken)

@@ -23,7 +23,7 @@ internal sealed class PortalKeys(FailoverHandler nodes)
         }).ExtendLimits();
 
     /// <summary>The client itself, for imports and exports. Unlike this class, it reports an invalid key as an argument error.</summary>
-    public IDaprDynamoClient Client => _client;
+    public DaprDynamoClient Client => _client;
 
     public UsageScan CreateUsageScan(UsageOptions options) => new(_client, options);
 

@@ -12,6 +12,9 @@ public sealed record DownloadRequest(string Prefix, DataFormat? Format)
 
     /// <summary>Whether a backup may be taken although replicas are unreachable. The file is then marked.</summary>
     public bool AcceptsDegradedCluster { get; init; }
+
+    /// <summary>Whether a backup may be taken although the state of one moment cannot be had. The file is then marked.</summary>
+    public bool AcceptsInconsistency { get; init; }
 }
 
 /// <summary>

@@ -12,12 +12,13 @@ using DaprDynamo.Portal.Keys;
 namespace DaprDynamo.Portal.Transfers;
 
 /// <summary>
-/// Streams an export or a backup from the cluster to the browser, without storing it. Anyone who may view keys may download them. Every
+/// Streams an export or a backup from the cluster to the browser. Anyone who may view keys may download them. Every
 /// download is audited before its first byte is sent, so that not even a crash of the portal hides it.
 /// </summary>
 internal sealed class DownloadEndpoint(
     DownloadRegistry downloads,
     PortalKeys keys,
+    UploadStore uploads,
     AuditLog audit,
     SignInRegistry signIns,
     IHostApplicationLifetime lifetime,
@@ -26,6 +27,9 @@ internal sealed class DownloadEndpoint(
     internal const string Path = "downloads";
 
     private const string AuditMarker = "download";
+
+    // A backup's temporary files must not fill the disk of the audit log. A larger one could not be uploaded again either.
+    private const long MaxTemporarySizeBytes = 2L * UploadStore.MaxFileSizeMiB * 1024 * 1024;
 
     // The time for which a download waits for the cluster. Reverse proxies commonly abandon a silent response after a minute.
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(20);
@@ -118,10 +122,15 @@ internal sealed class DownloadEndpoint(
         }
 
         var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
-        var backup = await BackupJob.RunAsync(keys.Client, response.Body, options with { Scope = scope }, Report, cancellationToken);
-        string[] inconsistency = backup.NotConsistentReason is { } reason
-            ? [$"The backup is not consistent. {reason} To save one moment, run 'daprdynamo backup --consistent'."]
-            : [];
+        var job = new BackupJob(keys.Client, options with { Scope = scope })
+        {
+            OutputFolder = uploads.Directory,
+            MaxTemporarySizeBytes = MaxTemporarySizeBytes,
+            OnProgress = keyCount => download.Status = $"{CountText.OfKeys(keyCount)} read",
+            AcceptsInconsistency = request.AcceptsInconsistency,
+        };
+        var backup = await job.RunAsync(response.Body, cancellationToken);
+        string[] inconsistency = backup.NotConsistentReason is { } reason ? [$"The backup is not consistent. {reason}"] : [];
         var mark = backup.Warnings.Count > 0 ? ", marked as degraded" : "";
         return new TransferOutcome(null, CountText.OfKeys(backup.KeyCount) + mark)
         {

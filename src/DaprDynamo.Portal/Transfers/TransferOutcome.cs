@@ -21,6 +21,8 @@ public sealed record TransferOutcome(string? Error, string Summary)
     {
         OperationCanceledException => "Stopped.",
         DegradedClusterException => $"The backup could miss acknowledged writes. {failure.Message}",
+        InconsistentBackupException => $"The backup could hold part of a transaction. {failure.Message} "
+            + "Use 'daprdynamo backup', or choose 'Accept an inconsistent backup'.",
         ImportException or ExportException or BackupFileException or FormatException => failure.Message,
         DaprDynamoException or IOException or UnauthorizedAccessException => failure.Message,
         ArgumentException { ParamName: "prefix" } => failure.Message.Split(" (Parameter", 2)[0],

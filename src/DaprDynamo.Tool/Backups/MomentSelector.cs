@@ -24,7 +24,7 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
         : $"Add --until, or name one file. A file that ends in {IncrementName.Extension} selects its whole chain.";
 
     /// <summary>Never chooses between series. After the loss of a cluster, the newest backup may be of its empty replacement.</summary>
-    /// <param name="until">The latest acceptable moment; null for the newest state, even if that is a plain backup.</param>
+    /// <param name="until">The latest acceptable moment; null for the newest state, even if that is of no moment.</param>
     /// <exception cref="ToolException">There is no such state, or the user must choose one.</exception>
     internal async Task<RestorePoint> SelectAsync(DateTimeOffset? until, CancellationToken cancellationToken)
     {
@@ -109,7 +109,7 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
         return increment is null ? null : new(increment.Full, increment);
     }
 
-    /// <returns>Null for a plain backup.</returns>
+    /// <returns>Null for a backup that is not consistent.</returns>
     private async Task<DateTimeOffset?> ReadMomentAsync(BackupName full, CancellationToken cancellationToken)
     {
         try

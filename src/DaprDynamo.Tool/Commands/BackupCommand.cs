@@ -22,11 +22,13 @@ internal static class BackupCommand
         {
             Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
         };
-        var consistent = new Option<bool>("--consistent")
+        var allowInconsistent = new Option<bool>("--allow-inconsistent")
         {
-            Description = "Save the state of one moment. It pauses linearizable writes briefly, and needs the right to write the keys. "
-                + "--rate does not limit the reading of keys that change meanwhile.",
+            Description = "If the state of one moment cannot be had, save a backup that may hold part of a transaction. It is marked.",
         };
+
+        // Every backup is consistent, but scripts that follow the manual of 0.7.0 say so.
+        var consistent = new Option<bool>("--consistent") { Hidden = true };
         var keep = new Option<int?>("--keep")
         {
             Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
@@ -35,11 +37,12 @@ internal static class BackupCommand
         var follow = new FollowArguments();
         var transfer = new TransferArguments();
         var s3 = new S3Arguments();
-        var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
+        var command = new Command("backup", "Writes the keys of one moment to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, consistent, allowDegraded, keep, follow.Follow, follow.Interval, follow.FullEvery, transfer.Rate,
-            transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
+            file, prefix, consistent, allowDegraded, allowInconsistent, keep, follow.Follow, follow.Interval, follow.FullEvery,
+            transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
         };
+        command.RejectTogether(consistent, allowInconsistent, "Use either --consistent, which is the default, or --allow-inconsistent.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
@@ -55,18 +58,21 @@ internal static class BackupCommand
             if (intervals is var (interval, fullEvery))
             {
                 var source = transfer.ToSourceOptions(run, progress: null) with { Prefix = run.ValueOf(prefix) ?? "", Scope = scope };
-                var options = new FollowOptions(source, interval, fullEvery, run.ValueOf(keep), FindOutputFolder(path, store));
+                var options = new FollowOptions(source, interval, fullEvery, run.ValueOf(keep), FindOutputFolder(path, store))
+                {
+                    AcceptsInconsistency = run.ValueOf(allowInconsistent),
+                };
                 await new BackupFollower(run, cluster, store!, options).RunAsync();
                 return ExitCodes.Success;
             }
 
             var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope)
             {
-                IsConsistent = run.ValueOf(consistent),
+                AcceptsInconsistency = run.ValueOf(allowInconsistent),
                 OutputFolder = FindOutputFolder(path, store),
             };
             var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
-            await PrintAsync(run, outcome, run.ValueOf(consistent));
+            await PrintAsync(run, outcome);
             return ExitCodes.Success;
         });
     }
@@ -118,7 +124,7 @@ internal static class BackupCommand
         return PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
     }
 
-    private static async Task PrintAsync(Invocation run, BackupOutcome outcome, bool wantsConsistency)
+    private static async Task PrintAsync(Invocation run, BackupOutcome outcome)
     {
         var (path, backup) = outcome;
         if (outcome.Kept is { } kept)
@@ -134,9 +140,7 @@ internal static class BackupCommand
 
         if (backup.NotConsistentReason is { } reason)
         {
-            await run.Terminal.WriteMessageAsync(wantsConsistency
-                ? $"Warning: the backup was saved, but is not consistent. {reason}"
-                : $"Note: the backup is not consistent. {reason} To save one moment, add --consistent.");
+            await run.Terminal.WriteMessageAsync($"Warning: the backup was saved, but is not consistent. {reason}");
         }
 
         foreach (var warning in backup.DescribeOversizedKeys(KeyText.Format))
@@ -145,10 +149,9 @@ internal static class BackupCommand
         }
 
         var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
-        var consistency = backup.ConsistentAt is null ? "" : $" It is consistent, and paused writes for {backup.PauseMs} ms in total.";
         if (path == DataFiles.StandardStream)
         {
-            await run.Terminal.WriteMessageAsync($"Backed up {keys}.{consistency}");
+            await run.Terminal.WriteMessageAsync($"Backed up {keys}.");
             return;
         }
 
@@ -169,6 +172,6 @@ internal static class BackupCommand
             pruned = outcome.Pruned,
         };
         var pruned = outcome.Pruned.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
-        await run.PrintAsync(json, $"Backed up {keys} to {path}.{consistency}{pruned}");
+        await run.PrintAsync(json, $"Backed up {keys} to {path}.{pruned}");
     }
 }

@@ -13,8 +13,12 @@ namespace DaprDynamo.Tool.Commands;
 /// <summary>The options of <c>backup --follow</c>.</summary>
 /// <param name="Source">The keys, and how they are read for a scheduled full backup.</param>
 /// <param name="Keep">The number of chains to keep; null to delete nothing.</param>
-/// <param name="OutputFolder">See <see cref="ConsistentBackupJob.OutputFolder"/>.</param>
-internal sealed record FollowOptions(SourceOptions Source, TimeSpan Interval, TimeSpan FullEvery, int? Keep, string? OutputFolder);
+/// <param name="OutputFolder">See <see cref="BackupJob.OutputFolder"/>.</param>
+internal sealed record FollowOptions(SourceOptions Source, TimeSpan Interval, TimeSpan FullEvery, int? Keep, string? OutputFolder)
+{
+    /// <summary>Whether a scheduled full backup may be saved without a moment.</summary>
+    internal bool AcceptsInconsistency { get; init; }
+}
 
 /// <summary>
 /// Runs <c>backup --follow</c>. It continues the store's newest chain if it can, and makes a full backup when one is scheduled, or when no
@@ -149,7 +153,7 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
             await PruneAsync(summary);
             return null;
         }
-        catch (Exception failure) when (failure is DegradedClusterException
+        catch (Exception failure) when (failure is DegradedClusterException or InconsistentBackupException
             || (failure is DaprDynamoException request && ChainJob.IsTransient(request))
             || (failure is ToolException && _hasSaved))
         {
@@ -159,11 +163,11 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
 
     private async Task<BackupSummary> AddFullAsync(bool isScheduled)
     {
-        var job = new ConsistentBackupJob(cluster.Keys, isScheduled ? Source : Source with { Scope = ReadScope.AllReplicas })
+        var job = new BackupJob(cluster.Keys, isScheduled ? Source : Source with { Scope = ReadScope.AllReplicas })
         {
             OutputFolder = options.OutputFolder,
             FollowedClusterId = _job.ClusterId,
-            RequiresConsistency = !isScheduled,
+            AcceptsInconsistency = isScheduled && options.AcceptsInconsistency,
         };
         FollowedChain? next = null;
         try

@@ -28,10 +28,10 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     // How many times faster than --rate the keys are counted. Listing a key costs a small fraction of reading it from all replicas.
     private const double CountingRateFactor = 20;
 
-    /// <summary>Whether the backup should be of one moment.</summary>
-    internal bool IsConsistent { get; init; }
+    /// <inheritdoc cref="BackupJob.AcceptsInconsistency"/>
+    internal bool AcceptsInconsistency { get; init; }
 
-    /// <inheritdoc cref="ConsistentBackupJob.OutputFolder"/>
+    /// <inheritdoc cref="BackupJob.OutputFolder"/>
     internal string? OutputFolder { get; init; }
 
     /// <summary>Writes a file or a pipe.</summary>
@@ -91,10 +91,19 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
 
         try
         {
-            return IsConsistent
-                ? await new ConsistentBackupJob(cluster.Keys, options) { OutputFolder = OutputFolder, OnProgress = progress.Report }
-                    .RunAsync(openOutput, run.Stopping)
-                : await BackupJob.RunAsync(cluster.Keys, openOutput, options, progress.Report, run.Stopping);
+            var job = new BackupJob(cluster.Keys, options)
+            {
+                OutputFolder = OutputFolder,
+                OnProgress = progress.Report,
+                AcceptsInconsistency = AcceptsInconsistency,
+            };
+            return await job.RunAsync(openOutput, run.Stopping);
+        }
+        catch (InconsistentBackupException inconsistent)
+        {
+            throw new ToolException(
+                $"No backup was made, because it could hold part of a transaction. {inconsistent.Message} "
+                + "Remove the cause, or add --allow-inconsistent to accept that.");
         }
         catch (DegradedClusterException degraded)
         {

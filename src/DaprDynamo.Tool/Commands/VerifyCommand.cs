@@ -15,12 +15,17 @@ internal static class VerifyCommand
     {
         var file = TransferArguments.CreateBackupArgument();
         var allowDegraded = new Option<bool>("--allow-degraded") { Description = "Exit with 0 for an intact backup that is degraded." };
+        var allowInconsistent = new Option<bool>("--allow-inconsistent")
+        {
+            Description = "Exit with 0 for an intact backup that may hold part of a transaction.",
+        };
         var until = TransferArguments.CreateUntilOption();
         var s3 = new S3Arguments();
         var command = new Command(
-            "verify", "Checks a backup without a cluster, and lists its moments. The exit code is 1 unless it is intact and complete.")
+            "verify",
+            "Checks a backup without a cluster, and lists its moments. Exits with 1 unless it is intact, complete and consistent.")
         {
-            file, until, allowDegraded, s3.Endpoint, s3.Addressing,
+            file, until, allowDegraded, allowInconsistent, s3.Endpoint, s3.Addressing,
         };
         return set.ConfigureCommandWithoutCluster(command, async run =>
         {
@@ -30,7 +35,13 @@ internal static class VerifyCommand
             var damage = await KeyProgress.ShowAsync(
                 run.Terminal, "Verifying", progress => FindDamageAsync(reader, progress, run.Stopping), run.Stopping);
             await PrintAsync(run, source, reader, damage ?? source.Damage);
-            var isAccepted = source.Damage is null && reader.Info is { } backup && (!backup.IsDegraded || run.ValueOf(allowDegraded));
+            var isAccepted = source.Damage is null && reader.Info switch
+            {
+                null => false,
+                { IsDegraded: true } => run.ValueOf(allowDegraded),
+                { NotConsistentReason: not null } => run.ValueOf(allowInconsistent),
+                _ => true,
+            };
             return isAccepted ? ExitCodes.Success : ExitCodes.Failed;
         });
     }
@@ -66,7 +77,7 @@ internal static class VerifyCommand
         var (consistentAt, notConsistentReason) = (reader.Info?.ConsistentAt, reader.Info?.NotConsistentReason);
         var consistency = consistentAt is { } moment
             ? $"consistent as of {moment.ToString("u", CultureInfo.InvariantCulture)}"
-            : $"not consistent. {notConsistentReason ?? (damage is null ? "It was made without --consistent." : "It is damaged.")}";
+            : $"not consistent. {notConsistentReason ?? (damage is null ? "An earlier release made it." : "It is damaged.")}";
         var keys = reader.KeyCount;
         IReadOnlyList<DateTimeOffset> moments = source.Moments is [] && consistentAt is { } only ? [only] : source.Moments;
         var json = new

@@ -56,7 +56,7 @@ internal sealed class ConsistentBackupRun(int keyCount, int valueSizeBytes)
         NodeCluster cluster, DaprDynamoClient client, string folder, SampleKeys keys, double rate)
     {
         var path = Path.Combine(folder, $"{keys.Count}.backup");
-        var running = BackupRun.RunToolAsync(cluster, folder, "backup", path, "--prefix", keys.Prefix, "--consistent");
+        var running = BackupRun.RunToolAsync(cluster, folder, "backup", path, "--prefix", keys.Prefix);
         var latencies = await WriteDuringAsync(running, client, keys, rate);
         var (elapsed, peakSizeBytes, output) = await running;
         await using var file = File.OpenRead(path);

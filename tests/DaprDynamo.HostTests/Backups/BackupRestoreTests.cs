@@ -39,7 +39,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         await Large.DeleteAsync($"{_prefix}deleted");
         using var file = new MemoryStream();
 
-        var backup = await BackupJob.RunAsync(Large, file, new SourceOptions { Prefix = _prefix, Scope = ReadScope.AllReplicas });
+        var backup = await new BackupJob(Large, new() { Prefix = _prefix, Scope = ReadScope.AllReplicas }).RunAsync(file);
         var restored = await RestoreAsync(Small, file.ToArray(), new WriteOptions());
 
         Entry[] expected =
@@ -144,7 +144,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         using var again = new MemoryStream();
 
         var report = await RestoreAsync(client, await FileOfAsync([entry]), new WriteOptions());
-        var backup = await BackupJob.RunAsync(client, again, new SourceOptions { Prefix = _prefix, Scope = ReadScope.AllReplicas });
+        var backup = await new BackupJob(client, new() { Prefix = _prefix, Scope = ReadScope.AllReplicas }).RunAsync(again);
 
         Assert.Equal(new WriteReport { Written = 1 }, report);
         Assert.Empty(backup.OversizedKeys);
@@ -211,8 +211,8 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
             }
 
             var failure = await Assert.ThrowsAsync<DegradedClusterException>(
-                () => BackupJob.RunAsync(Large, Stream.Null, strict with { RetryTimeout = TimeSpan.Zero }));
-            var degraded = await BackupJob.RunAsync(Large, degradedFile, strict with { Scope = ReadScope.ReachableReplicas });
+                () => new BackupJob(Large, strict with { RetryTimeout = TimeSpan.Zero }).RunAsync(Stream.Null));
+            var degraded = await new BackupJob(Large, strict with { Scope = ReadScope.ReachableReplicas }).RunAsync(degradedFile);
 
             Assert.Matches(@"^node-4 could not be read\. \d+ writes have not reached every replica yet", failure.Message);
             Assert.Equal("node-4 could not be read.", degraded.Warnings[0]);
@@ -223,7 +223,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
             await clusters.Large.RestartAsync("node-4");
         }
 
-        var complete = await BackupJob.RunAsync(Large, completeFile, strict with { RetryTimeout = TestTimeout.Max });
+        var complete = await new BackupJob(Large, strict with { RetryTimeout = TestTimeout.Max }).RunAsync(completeFile);
 
         Assert.Empty(complete.Warnings);
         Assert.Equal(entries.Select(TextOf), await ReadFileAsync(completeFile.ToArray()));

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
@@ -25,7 +24,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 
 namespace DaprDynamo.HostTests.Backups;
 
-/// <summary>Tests <c>backup --consistent</c> through HTTP: its rights, its fallbacks, and what the file says.</summary>
+/// <summary>Tests how a backup gets its moment through HTTP, and what it does without one.</summary>
 public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture<ScopedCluster>
 {
     private readonly string _prefix = $"in/{NewPrefix()}";
@@ -33,32 +32,6 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
     private DaprDynamoClient Client => field ??= new(cluster.As("api"), LongTimeouts.Client with { BaseAddress = cluster.Node.Address });
 
     private SourceOptions Options => new() { Prefix = _prefix, Scope = ReadScope.AllReplicas };
-
-    [Theory]
-    [InlineData("writer", false, true)]
-    [InlineData("writer", true, true)]
-    [InlineData("operator", true, true)]
-    [InlineData("reader", false, false)]
-    [InlineData("reader", true, false)]
-    public async Task Backup_is_consistent_if_the_token_may_write_and_else_says_why(string name, bool isThroughPortal, bool isConsistent)
-    {
-        await Client.OverwriteAsync($"{_prefix}a", 1);
-        using var tool = new ToolRun(
-            (ClusterConnectionSettings.AddressVariable, (isThroughPortal ? cluster.PortalAddress : cluster.Node.Address).ToString()),
-            (ClusterConnectionSettings.ApiTokenVariable, ScopedCluster.TokenOf(name)));
-
-        var backup = (await tool.RunAsync("backup", tool.Folder, "--prefix", _prefix, "--consistent", "--json")).ShouldSucceed();
-        var verified = (await tool.RunAsync("verify", tool.Folder, "--json")).ShouldSucceed();
-        var restored = await tool.RunAsync("restore", tool.Folder, "--dry-run");
-
-        Assert.Equal(!isConsistent, backup.Messages.Contains("not consistent", StringComparison.Ordinal));
-        Assert.Equal(!isConsistent, restored.Messages.Contains("may not pause writes", StringComparison.Ordinal));
-        Assert.All([backup.Json, verified.Json], json => Assert.Equal(
-            (1, isConsistent, !isConsistent),
-            (json.GetProperty("keys").GetInt32(), Has(json, "consistentAt"), Has(json, "notConsistentReason"))));
-
-        static bool Has(JsonElement json, string property) => json.GetProperty(property).ValueKind != JsonValueKind.Null;
-    }
 
     [Fact]
     public async Task Follower_whose_token_may_not_write_saves_nothing()
@@ -93,9 +66,9 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
         await Client.OverwriteAsync($"{_prefix}deleted", 1);
         await Client.OverwriteAsync($"{_prefix}kept", 1);
         using var file = new MemoryStream();
-        var job = new ConsistentBackupJob(Client, Options) { OnProgress = _ => Task.Run(ChangeAsync).GetAwaiter().GetResult() };
+        var job = new BackupJob(Client, Options) { OnProgress = _ => Task.Run(ChangeAsync).GetAwaiter().GetResult() };
 
-        var backup = await job.RunAsync(_ => Task.FromResult<Stream>(file));
+        var backup = await job.RunAsync(file);
 
         Assert.NotNull(backup.ConsistentAt);
         Assert.Equal(await ReadClusterAsync(Client, _prefix), await ReadFileAsync(file.ToArray()));
@@ -111,50 +84,43 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
         }
     }
 
-    [Fact]
-    public async Task Without_temporary_space_a_plain_backup_is_saved()
-    {
-        await Client.OverwriteAsync($"{_prefix}a", 1);
-        using var file = new MemoryStream();
-        var missing = Path.Combine(Path.GetTempPath(), NewPrefix());
-
-        await new ConsistentBackupJob(Client, Options) { OutputFolder = missing }.RunAsync(_ => Task.FromResult<Stream>(file));
-
-        var saved = await new BackupFileReader(new MemoryStream(file.ToArray())).VerifyAsync();
-        Assert.Equal((1, null), (saved.KeyCount, saved.ConsistentAt));
-        Assert.Contains(missing, saved.NotConsistentReason, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Plain_backup_has_a_note_only_if_a_transaction_ran_meanwhile(bool runsMeanwhile)
+    public async Task Without_temporary_space_a_backup_is_saved_only_if_that_is_accepted(bool isLimitExceeded)
     {
-        await TransferAsync();
+        await Client.OverwriteAsync($"{_prefix}a", 1);
+        using var file = new MemoryStream();
+        var folder = Path.Combine(Path.GetTempPath(), isLimitExceeded ? "" : NewPrefix());
 
-        // At this rate, each key has its own page.
-        var backup = await BackupJob.RunAsync(Client, OpenAsync, Options with { MaxKeysPerSecond = 19 });
+        await Assert.ThrowsAsync<InconsistentBackupException>(() => CreateJob(acceptsInconsistency: false).RunAsync(file));
+        Assert.Equal(0, file.Length);
+        await CreateJob(acceptsInconsistency: true).RunAsync(file);
 
-        Assert.Equal((null, runsMeanwhile), (backup.ConsistentAt, backup.NotConsistentReason is not null));
+        var saved = await new BackupFileReader(new MemoryStream(file.ToArray())).VerifyAsync();
+        Assert.Equal((1, null), (saved.KeyCount, saved.ConsistentAt));
+        Assert.Contains(folder, saved.NotConsistentReason, StringComparison.Ordinal);
 
-        async Task<Stream> OpenAsync(BackupOrigin origin)
+        BackupJob CreateJob(bool acceptsInconsistency) => new(Client, Options)
         {
-            await (runsMeanwhile ? TransferAsync() : Client.OverwriteAsync($"{_prefix}a", 2));
-            return Stream.Null;
-        }
+            OutputFolder = folder,
+            MaxTemporarySizeBytes = isLimitExceeded ? -1 : long.MaxValue,
+            AcceptsInconsistency = acceptsInconsistency,
+        };
     }
 
     [Fact]
-    public async Task Consistent_file_is_kept_when_a_plain_backup_replaces_it()
+    public async Task Consistent_file_is_kept_when_an_inconsistent_backup_replaces_it()
     {
-        await TransferAsync();
+        await Client.OverwriteAsync($"{_prefix}a", 1);
         using var tool = new ToolRun(
             (ClusterConnectionSettings.AddressVariable, cluster.Node.Address.ToString()),
             (ClusterConnectionSettings.ApiTokenVariable, ScopedCluster.ApiToken));
         string[] backup = ["backup", Path.Combine(tool.Folder, "a.backup"), "--prefix", _prefix, "--json"];
-        (await tool.RunAsync([.. backup, "--consistent"])).ShouldSucceed();
+        (await tool.RunAsync(backup)).ShouldSucceed();
+        tool.Environment[ClusterConnectionSettings.ApiTokenVariable] = ScopedCluster.TokenOf("reader");
 
-        var kept = (await tool.RunAsync(backup)).ShouldSucceed().Json.GetProperty("kept").GetString()!;
+        var kept = (await tool.RunAsync([.. backup, "--allow-inconsistent"])).ShouldSucceed().Json.GetProperty("kept").GetString()!;
 
         Assert.Contains("consistent as of", (await tool.RunAsync("verify", kept)).Output, StringComparison.Ordinal);
     }
@@ -200,13 +166,5 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
             PublicRequest.Attach(context, KeyRights.Unrestricted);
             Assert.NotNull(await admission.EnterAsync(context, Demand.Of(operationOf(Key.FromText($"{number}"))), Deadline.Never));
         }
-    }
-
-    private async Task TransferAsync()
-    {
-        var transaction = new KeyTransaction();
-        transaction.Overwrite($"{_prefix}a", 1);
-        transaction.Overwrite($"{_prefix}b", -1);
-        await Client.TransactAsync(transaction);
     }
 }

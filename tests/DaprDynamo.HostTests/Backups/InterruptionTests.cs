@@ -126,7 +126,9 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
             Time = new SkippingClock(),
         };
         await using var file = ReplacementFile.Create(path);
-        await BackupJob.RunAsync(client, wrap(file.Stream), options, cancellationToken: cancellationToken);
+
+        // The skipping clock does not wait for the nodes' budget of pauses, which so many backups can use up.
+        await new BackupJob(client, options) { AcceptsInconsistency = true }.RunAsync(wrap(file.Stream), cancellationToken);
         await file.CommitAsync();
     }
 

@@ -33,9 +33,9 @@ public sealed class UnreadKeyTests
         var lenient = new SourceOptions { Scope = ReadScope.ReachableReplicas, RetryTimeout = TestTimeout.Max };
         using var file = new MemoryStream();
 
-        var degraded = await BackupJob.RunAsync(ClientOf(cluster), file, lenient);
+        var degraded = await new BackupJob(ClientOf(cluster), lenient).RunAsync(file);
         var failure = await Assert.ThrowsAsync<DegradedClusterException>(
-            () => BackupJob.RunAsync(ClientOf(cluster), Stream.Null, strict with { Prefix = "k00001" }));
+            () => new BackupJob(ClientOf(cluster), strict with { Prefix = "k00001" }).RunAsync(Stream.Null));
 
         Assert.EndsWith("No replica could read the key 'k00001'.", failure.Message, StringComparison.Ordinal);
         Assert.Equal("No replica could read 2 keys, of which the first is 'k00001'.", degraded.Warnings[^1]);

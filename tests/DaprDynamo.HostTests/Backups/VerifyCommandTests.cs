@@ -20,7 +20,7 @@ public sealed class VerifyCommandTests : IDisposable
 
         Assert.Equal(
             "Started: 2026-12-26 19:13:50Z\nCluster: not recorded\nKeys:    6\nState:   complete\n"
-                + "Moment:  not consistent. It was made without --consistent.\n",
+                + "Moment:  not consistent. An earlier release made it.\n",
             result.Output.ReplaceLineEndings("\n"));
     }
 

@@ -75,7 +75,7 @@ public sealed class ChangeFollowerTests : IDisposable
     [InlineData(null, false, 60)]
     [InlineData("A node does not respond.", false, 60)]
     [InlineData("A log has a gap.", true, 0)]
-    public async Task Backup_that_never_gets_its_pause_is_the_plain_scan_with_a_reason(string? obstacle, bool isPermanent, int seconds)
+    public async Task Backup_that_never_gets_its_pause_is_the_mere_scan_with_a_reason(string? obstacle, bool isPermanent, int seconds)
     {
         var follower = await RunAsync((_, _) =>
             Round(count: 5) with { IsCaughtUp = false, Obstacle = obstacle, IsObstaclePermanent = isPermanent });

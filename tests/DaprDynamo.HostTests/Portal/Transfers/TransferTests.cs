@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Transfers;
@@ -210,6 +211,7 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
         var outcome = fixture.Get<DownloadRegistry>().OfferAsync(download);
         var backup = await fixture.Portal.Http.GetByteArrayAsync(download.Url);
         Assert.Equal("2 keys", (await outcome).Summary);
+        Assert.NotNull((await new BackupFileReader(new MemoryStream(backup)).VerifyAsync()).ConsistentAt);
         await fixture.Client.DeleteAllAsync(_prefix);
 
         await OpenAsync(session, "backup.gz", backup[..^30]);

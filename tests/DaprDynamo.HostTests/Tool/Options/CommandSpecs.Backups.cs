@@ -13,6 +13,7 @@ internal static partial class CommandSpecs
             ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
             ["--consistent"] = Flag(t => t.SentQuery("pause=true")),
             ["--allow-degraded"] = FaultFlag,
+            ["--allow-inconsistent"] = FaultFlag,
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
             ["--keep"] = FaultFlag with { Value = _ => "1" },
@@ -35,6 +36,7 @@ internal static partial class CommandSpecs
             Omits = ["--follow"],
         })
     {
+        Exclusive = [["--consistent", "--allow-inconsistent"]],
         NeedServer = ["--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key", "--follow", "--interval", "--full-every"],
     };
 
@@ -42,6 +44,7 @@ internal static partial class CommandSpecs
         ForOutput(new()
         {
             ["--allow-degraded"] = FaultFlag,
+            ["--allow-inconsistent"] = FaultFlag,
             ["--until"] = UnusedMoment,
             ["--s3-endpoint"] = UnusedOption("http://127.0.0.1:1"),
             ["--s3-addressing"] = UnusedOption("path"),

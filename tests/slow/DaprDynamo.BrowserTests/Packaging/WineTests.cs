@@ -99,7 +99,7 @@ public sealed class WineTests(WineFixture wine, BrowserFixture browser)
         await RunAsync("put", "städte/東京", "\"é😀\"");
         await RunAsync("import", $@".\{files.Name}\in.csv");
 
-        await RunAsync("backup", $@"{absolute}\shop.backup", "--consistent");
+        await RunAsync("backup", $@"{absolute}\shop.backup");
         await Poll.ForValueAsync(
             () => _http.GetFromJsonAsync<JsonObject>($"{UrlOf(1)}/admin/stats"), stats => stats?["lastBackupAt"] is not null,
             "The backup is not recorded.");

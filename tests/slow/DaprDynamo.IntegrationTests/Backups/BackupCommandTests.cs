@@ -107,7 +107,10 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
             },
         });
 
-        var saved = (await _tool.RunAsync(save, path, "--json", "--address", fake.Urls.First())).ShouldSucceed();
+        // The fake cannot pause writes.
+        string[] lenient = save == "backup" ? ["--allow-inconsistent"] : [];
+
+        var saved = (await _tool.RunAsync([save, path, "--json", "--address", fake.Urls.First(), .. lenient])).ShouldSucceed();
         var loaded = (await _tool.RunAsync(load, path)).ShouldEndWith(ExitCodes.Failed);
 
         Assert.Contains(warning, saved.Messages, StringComparison.Ordinal);

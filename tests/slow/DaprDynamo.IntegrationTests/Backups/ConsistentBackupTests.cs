@@ -43,7 +43,7 @@ public sealed class ConsistentBackupTests(SeaweedServer s3, ITestOutputHelper ou
 
         await bank.RunDuringAsync(async () =>
         {
-            string[] arguments = ["backup", ".", "--consistent", "--address", proxy.Urls.First()];
+            string[] arguments = ["backup", ".", "--address", proxy.Urls.First()];
             await using var started = tool = LocalClusterProcess.Start(folder, arguments);
             await Poll.UntilAsync(() => stopped.Task.IsCompleted, started.Output.ToString);
             foreach (var node in cluster.Nodes)
@@ -101,7 +101,7 @@ public sealed class ConsistentBackupTests(SeaweedServer s3, ITestOutputHelper ou
             while (transferCounts.Count < count)
             {
                 await bank.WaitForProgressAsync();
-                var result = (await tool.RunAsync("backup", destination, "--consistent", "--timeout", "5m", "--json")).ShouldSucceed();
+                var result = (await tool.RunAsync("backup", destination, "--timeout", "5m", "--json")).ShouldSucceed();
                 output.WriteLine($"{result.Json.GetProperty("keys")} keys, paused for {result.Json.GetProperty("pauseMs")} ms");
                 await using var file = await OpenAsync(result.Json.GetProperty("file").GetString()!, usesS3);
                 var reader = new BackupFileReader(file);

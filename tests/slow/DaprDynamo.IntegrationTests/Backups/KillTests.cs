@@ -20,7 +20,7 @@ public sealed class KillTests : IDisposable
 
     private readonly TempFolder _folder = new();
 
-    /// <summary>Every fifth key has two siblings. The values do not compress well, so that a backup writes to its file early.</summary>
+    /// <summary>Every fifth key has two siblings.</summary>
     private readonly List<Entry> _entries =
     [
         .. Enumerable.Range(0, KeyCount).Select(number =>
@@ -63,7 +63,7 @@ public sealed class KillTests : IDisposable
 
         Assert.Equal(goodFile, await File.ReadAllBytesAsync(Path.Combine(_folder.Path, "good.backup")));
         await Assert.ThrowsAsync<BackupFileException>(async () => await ReadFile(partial.FullName).CountAsync());
-        File.WriteAllBytes(partial.FullName, []);
+        File.Delete(partial.FullName);
         await using (var repeated = Start(cluster, "backup", "good.backup", "--rate", ModerateRate))
         {
             await WaitForOutputAsync(partial, repeated);
@@ -92,7 +92,7 @@ public sealed class KillTests : IDisposable
         () =>
         {
             file.Refresh();
-            return tool.HasExited || file is { Exists: true, Length: > 0 };
+            return tool.HasExited || file.Exists;
         },
         tool.Output.ToString);
 

@@ -201,8 +201,8 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
     {
         var before = await _s3.ListBackupsAsync(Prefix);
 
-        // At this rate, the small keys take minutes. A consistent backup would upload nothing until it has read them all.
-        await using var killed = shell.Start($"{ScheduledBackup.Replace(" --consistent", "", StringComparison.Ordinal)} --rate 20");
+        // Without temporary space, the backup uploads while it scans. At this rate, the small keys then take minutes.
+        await using var killed = shell.Start($"TMPDIR=missing {ScheduledBackup} --allow-inconsistent --rate 20");
         await Poll.UntilAsync(async () => await _s3.CountPartsOfUploadsAsync(Prefix) is [> 0], killed.Output.ToString);
         await killed.KillAsync();
 

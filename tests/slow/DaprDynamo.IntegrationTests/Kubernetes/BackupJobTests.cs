@@ -86,7 +86,7 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
 
         var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
 
-        Assert.Equal(["backup", "/backups", "--consistent", "--keep=14"], pod.Arguments);
+        Assert.Equal(["backup", "/backups", "--keep=14"], pod.Arguments);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
         var follower = new Pod(chart, chart.One("Deployment", $"{Name}-backup"), "pod");
 
         Assert.True((bool)schedule["suspend"]!);
-        Assert.Equal(["backup", "/backups", "--consistent", "--follow"], follower.Arguments);
+        Assert.Equal(["backup", "/backups", "--follow"], follower.Arguments);
         Assert.Equal(job.Environment.Where(static variable => variable.Key != "JOB_NAME"), follower.Environment);
     }
 
@@ -128,15 +128,15 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
     }
 
     [Theory]
-    [InlineData("backup.consistent=null", true)]
-    [InlineData("backup.consistent=false", false)]
+    [InlineData("backup.consistent=null", false)]
+    [InlineData("backup.consistent=false", true)]
     [InlineData("backup.resources.limits.ephemeral-storage=1Gi", false)]
-    public async Task Job_asks_for_a_consistent_backup_unless_that_could_fail_it(string value, bool isConsistent)
+    public async Task Job_accepts_an_inconsistent_backup_only_on_request(string value, bool isAccepted)
     {
         var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.s3.url=s3://backups/shop", value);
 
         var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
 
-        Assert.Equal(isConsistent, pod.Arguments.Contains("--consistent"));
+        Assert.Equal(isAccepted, pod.Arguments.Contains("--allow-inconsistent"));
     }
 }

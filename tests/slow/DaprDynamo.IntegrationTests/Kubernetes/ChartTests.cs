@@ -84,7 +84,7 @@ public sealed class ChartTests
         var addresses = ((string)variables[ClusterConnectionSettings.AddressVariable]!["value"]!).Split(',');
         var clients = chart.One("NetworkPolicy", Name)["spec"]!["ingress"]![1]!["from"]!.AsArray();
 
-        Assert.Equal(["backup", "/backups/$(JOB_NAME).backup", "--consistent", "--rate=2000", "--allow-degraded"], arguments);
+        Assert.Equal(["backup", "/backups/$(JOB_NAME).backup", "--rate=2000", "--allow-degraded"], arguments);
         Assert.Empty(ToolRun.CreateCommandTree().Parse(arguments).Errors);
         Assert.Equal($"daprdynamo-tool:{NodeHost.Version}", (string?)container["image"]);
         Assert.Equal(["JOB_NAME", ClusterConnectionSettings.AddressVariable, ClusterConnectionSettings.ApiTokenVariable], variables.Keys);

@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 [Trait("Check", "Release")]
 public sealed class DaprRestoreTests : IDisposable
 {
-    private const string BackupCommand = "daprdynamo backup shop.backup --consistent";
+    private const string BackupCommand = "daprdynamo backup shop.backup";
 
     private static readonly string[] Busy = [.. Enumerable.Range(0, 100).Select(static number => $"busy-{number}")];
     private static readonly string[] Waiting = ["event", "inbox", "suspended", "activity", "child", "child-child", "timer"];

@@ -15,7 +15,8 @@ internal static partial class FaultSweep
     public static readonly Dictionary<string, Func<Uri, FaultScenario>> Scenarios = new(StringComparer.Ordinal)
     {
         ["backup"] = node => new ToolScenario(node, ["backup", "FOLDER/saved"], ["backup", "FOLDER/saved"]),
-        ["consistent-backup"] = node => new ToolScenario(node, ["backup", "FOLDER/saved"], ["backup", "FOLDER/saved", "--consistent"]),
+        ["lenient-backup"] = node =>
+            new ToolScenario(node, ["backup", "FOLDER/saved"], ["backup", "FOLDER/saved", "--allow-inconsistent"]),
         ["narrower-backup"] = node => new ToolScenario(node, ["backup", "FOLDER/saved"], ["backup", "FOLDER/saved", "--prefix", "k"])
         {
             KeepsEarlierFile = true,
