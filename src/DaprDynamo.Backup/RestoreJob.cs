@@ -5,23 +5,27 @@ using DaprDynamo.Client;
 
 namespace DaprDynamo.Backup;
 
-/// <summary>Restores a backup file into a cluster of any size: it streams the file's entries into an <see cref="EntryWriter"/>.</summary>
+/// <summary>
+/// Restores a backup file into a cluster of any size: it streams the file's entries into an <see cref="EntryWriter"/>. Unless the caller
+/// chooses to keep or to overwrite existing keys, all of them must be as in the backup, as they are after an interrupted restore. Anything
+/// else would mix two states, and could undo half of a transaction.
+/// </summary>
 /// <param name="client">The client of the cluster.</param>
 /// <param name="options">How the entries are written.</param>
 public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
 {
     private readonly EntryWriter _writer = new(client, options with { IsRestore = true });
 
-    /// <summary>The prefix of the keys to restore; empty for all keys.</summary>
-    public string Prefix { get; init; } = "";
+    /// <summary>The keys to restore.</summary>
+    public KeyFilter Filter { get; init; } = new();
 
-    /// <summary>The prefixes of the keys that are not restored.</summary>
-    public IReadOnlyList<string> ExcludedPrefixes { get; init; } = [];
+    /// <summary>Whether to restore only the absent keys, even if the existing ones differ from the backup.</summary>
+    public bool KeepsExisting { get; init; }
 
     /// <summary>Whether to restore the intact entries of a damaged file, up to the damage, instead of failing.</summary>
     public bool Salvages { get; init; }
 
-    /// <summary>Called once the file has been verified, with the number of keys to restore. A pipe cannot be verified in advance.</summary>
+    /// <summary>Called before the first write, with the number of keys to restore.</summary>
     public Action<long>? OnVerified { get; init; }
 
     /// <summary>The totals so far. They remain available after a failure.</summary>
@@ -30,44 +34,55 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     /// <inheritdoc cref="EntryWriter.HasHadUnknownOutcome"/>
     public bool HasHadUnknownOutcome => _writer.HasHadUnknownOutcome;
 
-    /// <summary>
-    /// Restores the backup. A stream that can seek is verified completely before anything is written. From any other stream, the intact
-    /// entries before the damage have been written when the damage is found.
-    /// </summary>
-    /// <param name="input">The backup file, which the caller disposes of.</param>
+    /// <summary>Verifies the whole backup, and then restores it.</summary>
+    /// <param name="input">The backup file, which must be able to seek. The caller disposes of it.</param>
     /// <param name="cancellationToken">Cancels the restore. Keys that were already written remain.</param>
     /// <exception cref="BackupFileException">The file is not a backup, has a newer format, or is damaged and not salvaged.</exception>
+    /// <exception cref="MixedStateException">Existing keys differ from the backup. Nothing was written.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     /// <exception cref="IOException">The file could not be read.</exception>
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
-        var filter = new KeyFilter(Prefix) { ExcludedPrefixes = ExcludedPrefixes };
-        var keys = new BackupSelection(input, filter) { IsIncrement = options.AppliesChanges };
-        if (input.CanSeek)
-        {
-            // Ignore damage that is salvaged here. The second pass finds it again, and reports it.
-            await SalvageAsync(keys.VerifyAsync(cancellationToken));
-            OnVerified?.Invoke(keys.KeyCount);
-        }
+        var keys = new BackupSelection(input, Filter) { IsIncrement = options.AppliesChanges, Salvages = Salvages };
+        var keyCount = await keys.ReadAsync(cancellationToken).LongCountAsync(cancellationToken);
+        var existing = options.Overwrites || KeepsExisting ? default : await RequireOneStateAsync(keys, cancellationToken);
+        OnVerified?.Invoke(keyCount);
+        var report = await _writer.WriteAsync(keys.ReadAsync(cancellationToken), cancellationToken);
 
-        var damage = await SalvageAsync(_writer.WriteAsync(keys.ReadAsync(cancellationToken), cancellationToken));
-        return new RestoreResult(Report, keys.Info, damage);
+        // The writer counts every key that it could not create. Only those that have appeared since the comparison may differ.
+        report = report with
+        {
+            Existing = Math.Max(0, report.Existing - existing.EqualCount - existing.SavedLockCount),
+            Unchanged = report.Unchanged + Math.Min(report.Existing, existing.EqualCount),
+            Locks = report.Locks.Add(existing.Locks),
+        };
+        return new RestoreResult(report, keys.Info, keys.Damage);
     }
 
-    /// <summary>Waits for one pass over the file. Damage ends the pass without an exception if the caller wants to salvage it.</summary>
-    /// <returns>What is wrong with the file; null if it is intact.</returns>
-    private async Task<string?> SalvageAsync(Task pass)
+    /// <summary>Lists a quorum, because a restore must work while a node is down.</summary>
+    private async Task<(long EqualCount, long SavedLockCount, KeyTally Locks)> RequireOneStateAsync(
+        BackupSelection keys, CancellationToken cancellationToken)
     {
-        try
+        var (equalCount, savedLockCount, locks, differing) = (0L, 0L, default(KeyTally), default(KeyTally));
+        await foreach (var (key, match, isLock) in new KeyComparison(client, keys, options, ReadScope.Quorum).ReadAsync(cancellationToken))
         {
-            await pass;
-            return null;
+            if (match == KeyMatch.Equal)
+            {
+                equalCount++;
+            }
+            else if (isLock)
+            {
+                locks = locks.Add(key);
+                savedLockCount += match == KeyMatch.Different ? 1 : 0;
+            }
+            else
+            {
+                differing = differing.Add(key);
+            }
         }
-        catch (BackupFileException damage) when (Salvages && damage.IsSalvageable)
-        {
-            return damage.Message;
-        }
+
+        return differing.Count == 0 ? (equalCount, savedLockCount, locks) : throw new MixedStateException(differing);
     }
 }
 

@@ -55,7 +55,7 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     /// <summary>Reads the scan with all changes, and without the values that have expired by a moment.</summary>
     internal IEnumerable<Entry> ReadStateAt(DateTimeOffset moment) =>
         from entry in Overlay(_scan.Read(), ReadChanges())
-        let live = entry.Values.Where(value => value.ExpiresAt is null || value.ExpiresAt > moment).ToList()
+        let live = entry.ValuesAt(moment)
         where live.Count > 0
         select entry with { Values = live };
 

@@ -8,6 +8,9 @@ public sealed record Entry(string Key, IReadOnlyList<EntryValue> Values)
 {
     /// <summary>The line of the input file on which the entry starts, counting from 1, for error messages; null if there is none.</summary>
     public long? Line { get; init; }
+
+    /// <summary>Returns the values that have not expired by a time.</summary>
+    internal List<EntryValue> ValuesAt(DateTimeOffset time) => [.. Values.Where(value => !(value.ExpiresAt <= time))];
 }
 
 /// <summary>One value of a key.</summary>

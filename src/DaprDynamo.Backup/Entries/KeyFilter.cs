@@ -14,4 +14,9 @@ public sealed record KeyFilter(string Prefix = "")
         return key.StartsWith(Prefix, StringComparison.Ordinal)
             && !ExcludedPrefixes.Any(excluded => key.StartsWith(excluded, StringComparison.Ordinal));
     }
+
+    /// <summary>Returns the prefixes of the selected keys that also have another prefix.</summary>
+    internal List<string> Within(string outer) => outer.StartsWith(Prefix, StringComparison.Ordinal) ? [outer]
+        : Prefix.StartsWith(outer, StringComparison.Ordinal) ? [Prefix]
+        : [];
 }

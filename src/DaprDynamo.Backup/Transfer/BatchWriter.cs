@@ -101,7 +101,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         var now = options.Time.GetUtcNow();
         foreach (var each in pending.Where(static each => each.Outcome is null))
         {
-            each.LiveValues = [.. each.Entry.Values.Where(value => value.ExpiresAt is not { } expiry || expiry > now)];
+            each.LiveValues = each.Entry.ValuesAt(now);
             each.Outcome = each.LiveValues.Count == 0 && !options.AppliesChanges ? ExpiredKey : null;
         }
 
@@ -176,7 +176,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
 
         var (json, expiresAt) = pending.LiveValues[0];
         var expiry = ValueExpiry.At(expiresAt);
-        if (options.Overwrites)
+        if (options.Overwrites && !pending.OnlyCreates)
         {
             return WithOutcome(batch.Overwrite(key, json, expiry), _ => pending.OutcomeIfOverwritten ?? PendingEntry.WrittenKey);
         }
@@ -196,7 +196,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         var siblings = pending.LiveValues.ConvertAll(static value => new SiblingValue<RawJson>(value.Json, value.ExpiresAt));
         try
         {
-            if (options.Overwrites)
+            if (options.Overwrites && !pending.OnlyCreates)
             {
                 await client.OverwriteSiblingsAsync(pending.Entry.Key, siblings, cancellationToken);
                 pending.Outcome = pending.OutcomeIfOverwritten ?? PendingEntry.WrittenKey;

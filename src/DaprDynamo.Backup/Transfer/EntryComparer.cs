@@ -20,7 +20,7 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
         var consistency = SkipsUnchanged ? ReadConsistency.Strong : ReadConsistency.Eventual;
         var batch = new KeyBatch { RetriesRejectedOperations = true };
         var reads = entries.ConvertAll(each =>
-            batch.Get<RawJson, CurrentKey>(each.Entry.Key, consistency, current => CurrentKey.Of(current, each.LiveValues)));
+            batch.Get<RawJson, CurrentKey>(each.Entry.Key, consistency, current => Describe(current, each)));
         try
         {
             await client.BatchAsync(batch, cancellationToken);
@@ -47,7 +47,7 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
     }
 
     /// <summary>Compares two lists without regard to their order. Equal siblings count separately.</summary>
-    private static bool HaveSameItems<T>(IEnumerable<T> first, IEnumerable<T> second)
+    internal static bool HaveSameItems<T>(IEnumerable<T> first, IEnumerable<T> second)
         where T : notnull =>
         first.CountBy(static item => item).Select(static pair => (pair.Key, pair.Value)).ToHashSet()
             .SetEquals(second.CountBy(static item => item).Select(static pair => (pair.Key, pair.Value)));
@@ -86,19 +86,28 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
             return;
         }
 
+        if (current.IsLock)
+        {
+            pending.Outcome = new() { Locks = new(1, pending.Entry.Key) };
+            return;
+        }
+
+        // A client may acquire a free lock between this read and the write.
+        pending.OnlyCreates = !current.Exists && options.HoldsLock(pending.Entry.Key, pending.LiveValues);
         var isDelete = pending.LiveValues.Count == 0;
         pending.OutcomeIfOverwritten = (isDelete ? PendingEntry.DeletedKey : PendingEntry.WrittenKey) with
         {
             Replaced = current.Exists && options.IsDryRun && !isDelete ? 1 : 0,
-            ReplacedExpiring = current.ExpiresAt is not null && SkipsUnchanged ? new(1, pending.Entry.Key) : default,
         };
         pending.Outcome = options.IsDryRun ? pending.OutcomeIfOverwritten : null;
     }
 
+    private CurrentKey Describe(Versioned<RawJson> current, PendingEntry pending) => new(
+        current.Exists,
+        HaveSameItems(current.Siblings, pending.LiveValues.Select(static value => value.Json)),
+        current.ExpiresAt,
+        options.HoldsLock(pending.Entry.Key, current.Siblings.Select(json => new EntryValue(json, current.ExpiresAt))));
+
     /// <summary>The result of reading a key. It omits the values, which can be far larger than those of the batch.</summary>
-    private readonly record struct CurrentKey(bool Exists, bool HasSameValues, DateTimeOffset? ExpiresAt)
-    {
-        internal static CurrentKey Of(Versioned<RawJson> current, List<EntryValue> values) =>
-            new(current.Exists, HaveSameItems(current.Siblings, values.Select(static value => value.Json)), current.ExpiresAt);
-    }
+    private readonly record struct CurrentKey(bool Exists, bool HasSameValues, DateTimeOffset? ExpiresAt, bool IsLock);
 }

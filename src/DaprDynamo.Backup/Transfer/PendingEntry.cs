@@ -18,6 +18,9 @@ internal sealed class PendingEntry(Entry entry)
     /// <summary>Whether an attempt has failed with an unknown outcome.</summary>
     internal bool MayHaveBeenWritten { get; set; }
 
+    /// <summary>Whether the entry must not replace a value, even if the transfer overwrites.</summary>
+    internal bool OnlyCreates { get; set; }
+
     /// <summary>The values that had not expired when the latest attempt began.</summary>
     internal List<EntryValue> LiveValues { get; set; } = [];
 

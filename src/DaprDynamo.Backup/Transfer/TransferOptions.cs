@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Entries;
+
 namespace DaprDynamo.Backup.Transfer;
 
 /// <summary>The options that reading entries from a cluster and writing entries to it have in common.</summary>
@@ -48,6 +50,12 @@ public enum ReadScope
     ReachableReplicas,
 }
 
+/// <summary>Returns whether a key's value is that of a lock.</summary>
+/// <param name="key">The key.</param>
+/// <param name="json">The value.</param>
+/// <param name="expires">Whether the value has an expiry.</param>
+public delegate bool LockRule(string key, ReadOnlySpan<byte> json, bool expires);
+
 /// <summary>The options of an <see cref="EntryWriter"/>.</summary>
 public sealed record WriteOptions : TransferOptions
 {
@@ -72,9 +80,18 @@ public sealed record WriteOptions : TransferOptions
     /// </summary>
     public bool AppliesChanges { get; init; }
 
+    /// <summary>
+    /// Recognizes the locks that a restore neither replaces nor deletes, because the holder would not notice, and another could acquire the
+    /// lock too. Null to treat them like any key.
+    /// </summary>
+    public LockRule? IsLock { get; init; }
+
     /// <summary>Whether to report what would happen without writing anything.</summary>
     public bool IsDryRun { get; init; }
 
     /// <summary>Called with the totals so far after each batch. The calls are sequential, but may come from any thread.</summary>
     public Action<WriteReport>? OnProgress { get; init; }
+
+    internal bool HoldsLock(string key, IEnumerable<EntryValue> values) =>
+        IsLock is { } isLock && values.Any(value => isLock(key, value.Json.Utf8.Span, value.ExpiresAt is not null));
 }

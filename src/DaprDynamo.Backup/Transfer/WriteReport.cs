@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Backup.Transfer;
 
@@ -14,8 +15,8 @@ public sealed record WriteReport
     /// <summary>How many of the <see cref="Written"/> keys already have a value. Only a dry run that overwrites counts them.</summary>
     public long Replaced { get; init; }
 
-    /// <summary>The <see cref="Written"/> keys whose previous values had a TTL. Only a restore that overwrites counts them.</summary>
-    public ExpiringKeys ReplacedExpiring { get; init; }
+    /// <summary>The live locks that a restore has left as they are, although they differ from the backup.</summary>
+    public KeyTally Locks { get; init; }
 
     /// <summary>The number of keys that a restore did not overwrite, because they already have the same values and expiries.</summary>
     public long Unchanged { get; init; }
@@ -36,7 +37,17 @@ public sealed record WriteReport
     public ImmutableList<Rejection> Rejections { get; init; } = [];
 
     /// <summary>The number of entries that have an outcome.</summary>
-    public long Processed => Written + Unchanged + Existing + Expired + Deleted + Rejected;
+    public long Processed => Written + Unchanged + Existing + Expired + Deleted + Rejected + Locks.Count;
+
+    /// <summary>Returns a sentence about the <see cref="Locks"/>; null if there are none.</summary>
+    /// <param name="formatKey">Converts a key to the text to display.</param>
+    public string? DescribeLocks(Func<string, string> formatKey)
+    {
+        ArgumentNullException.ThrowIfNull(formatKey);
+        return Locks.Example is { } key
+            ? $"The restore leaves {CountText.Of(Locks.Count, "live lock")} alone, such as '{formatKey(key)}'."
+            : null;
+    }
 
     /// <summary>Returns the report of one rejected entry.</summary>
     internal static WriteReport Of(Rejection rejection) => new() { Rejected = 1, Rejections = [rejection] };
@@ -46,7 +57,7 @@ public sealed record WriteReport
     {
         Written = Written + other.Written,
         Replaced = Replaced + other.Replaced,
-        ReplacedExpiring = ReplacedExpiring.Add(other.ReplacedExpiring),
+        Locks = Locks.Add(other.Locks),
         Unchanged = Unchanged + other.Unchanged,
         Existing = Existing + other.Existing,
         Expired = Expired + other.Expired,

@@ -32,6 +32,9 @@ public static partial class KeyOwners
         _ => LockName.IsMatch(key) ? KeyOwner.Lock : null,
     };
 
+    /// <summary>Returns whether a key's value looks like that of a lock that is held.</summary>
+    public static bool IsLock(string key, ReadOnlySpan<byte> json, bool expires) => expires && Of(key, json, expires) == KeyOwner.Lock;
+
     /// <summary>Returns the owner of a key that has a value; null for none.</summary>
     public static KeyOwner? Of(string key, ReadOnlySpan<byte> json, bool expires)
     {

@@ -53,7 +53,7 @@ internal static class DataRules
             new("If the older one is obsolete, remove its nodes from the seeds. Without seeds, set Dynamo:CreateCluster=IfNoneFound."),
             Run("Otherwise keep clients away, restart all nodes of this cluster with Dynamo:CreateCluster=IfNoneFound and without "
                 + "Dynamo:Seeds or Consul, and run {0} with only their --address.", "backup FILE"),
-            Run("Then start them all with seeds or Consul and empty data directories, and run {0}.", "restore FILE"),
+            Run("Then start them all with seeds or Consul and empty data directories, and run {0}.", "restore FILE --keep-existing"),
         ]);
 
     private static ClusterProblem? FindDuplicate(NodeFacts facts) => facts.Duplicate is not { } duplicate ? null : Create(

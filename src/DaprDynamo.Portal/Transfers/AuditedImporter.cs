@@ -1,7 +1,9 @@
 using System.Security.Claims;
+using DaprDynamo.Backup;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.DaprState.Keys;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Keys;
@@ -36,8 +38,10 @@ internal sealed class AuditedImporter(
     }
 
     /// <summary>Writes the valid entries of a file. A dry run changes nothing, so it is not audited.</summary>
+    /// <param name="keepsExisting">See <see cref="RestoreJob.KeepsExisting"/>. It concerns only a backup.</param>
     /// <returns>The outcome, also after a failure or a cancellation.</returns>
-    internal async Task<TransferOutcome> WriteAsync(ImportPlan plan, WriteOptions options, CancellationToken cancellationToken)
+    internal async Task<TransferOutcome> WriteAsync(
+        ImportPlan plan, WriteOptions options, bool keepsExisting, CancellationToken cancellationToken)
     {
         var user = await GetUserAsync();
         var action = options.Overwrites ? $"{plan.Action}, replacing existing keys" : plan.Action;
@@ -51,14 +55,14 @@ internal sealed class AuditedImporter(
             cancellationToken, lifetime.ApplicationStopping, signIns.GetSignInCancellationToken(user));
         if (options.IsDryRun)
         {
-            return await TransferAsync(plan, options, stop.Token);
+            return await TransferAsync(plan, options, keepsExisting, stop.Token);
         }
 
         var started = await audit.BeginAsync(user, action, AuditMarker);
         TransferOutcome? outcome = null;
         try
         {
-            outcome = await TransferAsync(plan, options, stop.Token);
+            outcome = await TransferAsync(plan, options, keepsExisting, stop.Token);
             return outcome;
         }
         finally
@@ -82,13 +86,26 @@ internal sealed class AuditedImporter(
         return string.Join(", ", others.Where(part => part.Count > 0).Select(part => $"{part.Count:N0} {part.Text}").Prepend(written));
     }
 
-    private async Task<TransferOutcome> TransferAsync(ImportPlan plan, WriteOptions options, CancellationToken cancellationToken)
+    private async Task<TransferOutcome> TransferAsync(
+        ImportPlan plan, WriteOptions options, bool keepsExisting, CancellationToken cancellationToken)
     {
-        var writer = new EntryWriter(keys.Client, options with { IsRestore = plan.Backup is not null });
+        var report = new WriteReport();
+        var observed = options with
+        {
+            OnProgress = totals =>
+            {
+                report = totals;
+                options.OnProgress?.Invoke(totals);
+            },
+        };
         string? error = null;
         try
         {
-            await Task.Run(() => writer.WriteAsync(plan.ReadEntries(cancellationToken), cancellationToken), cancellationToken);
+            report = await Task.Run(() => WriteEntriesAsync(plan, observed, keepsExisting, cancellationToken), cancellationToken);
+        }
+        catch (MixedStateException mixed)
+        {
+            return new($"{mixed.Describe(AuditLog.TruncateKey)} Choose to keep or to replace existing keys.", "nothing written");
         }
         catch (Exception failure) when (TransferOutcome.DescribeFailure(failure) is { } message)
         {
@@ -96,13 +113,29 @@ internal sealed class AuditedImporter(
         }
 
         // Requests that were in flight during a failure may have written further keys.
-        var summary = Summarize(writer.Report, plan.Check.InvalidCount, options.IsDryRun);
-        var rejections = writer.Report.Rejections.Select(rejected => $"{AuditLog.TruncateKey(rejected.Key)}: {rejected.Reason}");
-        var expiring = writer.Report.ReplacedExpiring.Describe(options.IsDryRun, AuditLog.TruncateKey);
+        var summary = Summarize(report, plan.Check.InvalidCount, options.IsDryRun);
+        var rejections = report.Rejections.Select(rejected => $"{AuditLog.TruncateKey(rejected.Key)}: {rejected.Reason}");
         return new TransferOutcome(error, error is null ? summary : $"at least {summary}")
         {
-            Warnings = [.. rejections.Prepend(expiring).OfType<string>()],
+            Warnings = [.. rejections.Prepend(report.DescribeLocks(AuditLog.TruncateKey)).OfType<string>()],
         };
+    }
+
+    private async Task<WriteReport> WriteEntriesAsync(
+        ImportPlan plan, WriteOptions options, bool keepsExisting, CancellationToken cancellationToken)
+    {
+        if (plan.Restored is not var (content, filter))
+        {
+            return await new EntryWriter(keys.Client, options).WriteAsync(plan.ReadEntries(cancellationToken), cancellationToken);
+        }
+
+        content.Position = 0;
+        var job = new RestoreJob(keys.Client, options with { IsLock = KeyOwners.IsLock })
+        {
+            Filter = filter,
+            KeepsExisting = keepsExisting,
+        };
+        return (await job.RunAsync(content, cancellationToken)).Report;
     }
 
     private async Task<ClaimsPrincipal> GetUserAsync() => (await users.GetAuthenticationStateAsync()).User;

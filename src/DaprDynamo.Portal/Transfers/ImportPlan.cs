@@ -18,6 +18,9 @@ public sealed record ImportPlan(
     /// <summary>The file's keys that belong to actors, workflows or locks.</summary>
     public OwnedKeys Owned { get; private init; } = new();
 
+    /// <summary>A backup's content and the selected keys; null for a data file.</summary>
+    internal (Stream Content, KeyFilter Filter)? Restored { get; private init; }
+
     /// <summary>Reads and checks a file.</summary>
     /// <exception cref="ImportException">The data file cannot be read with these options.</exception>
     /// <exception cref="BackupFileException">The backup is truncated or corrupt.</exception>
@@ -49,7 +52,8 @@ public sealed record ImportPlan(
 
     private static async Task<ImportPlan> CreateForBackupAsync(UploadedFile file, string prefix, CancellationToken cancellationToken)
     {
-        var keys = new BackupSelection(file.Content, new KeyFilter(prefix));
+        var filter = new KeyFilter(prefix);
+        var keys = new BackupSelection(file.Content, filter);
         var owned = new OwnedKeys();
         var preview = new List<Entry>();
         await foreach (var entry in keys.ReadAsync(cancellationToken))
@@ -62,7 +66,11 @@ public sealed record ImportPlan(
         }
 
         var check = new ImportCheck("Backup", keys.KeyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
-        return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync) { Owned = owned };
+        return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync)
+        {
+            Owned = owned,
+            Restored = (file.Content, filter),
+        };
     }
 
     // The file's value may be a lock, or replace one.

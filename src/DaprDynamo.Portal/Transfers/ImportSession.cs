@@ -83,7 +83,7 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
     }
 
     /// <summary>Writes the valid records. It has no effect unless the file has been checked and no step is in progress.</summary>
-    internal Task WriteAsync(bool overwrites, bool isDryRun)
+    internal Task WriteAsync(bool overwrites, bool isDryRun, bool keepsExisting = false)
     {
         if (Step != ImportStep.None || Plan is not { } plan)
         {
@@ -108,7 +108,7 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
         return StartAsync(async token =>
         {
             Step = ImportStep.Writing;
-            Outcome = await importer.WriteAsync(plan, options, token);
+            Outcome = await importer.WriteAsync(plan, options, keepsExisting, token);
         });
     }
 

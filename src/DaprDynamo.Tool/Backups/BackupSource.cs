@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Formats;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
 
@@ -57,6 +58,30 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
             }
 
             throw;
+        }
+    }
+
+    /// <summary>Copies content that cannot seek to a temporary file, because a restore reads it several times.</summary>
+    /// <exception cref="ToolException">The content cannot be read or stored.</exception>
+    internal async Task MakeSeekableAsync(CancellationToken cancellationToken)
+    {
+        if (Content is { CanSeek: true, Position: 0 })
+        {
+            return;
+        }
+
+        await using var original = Content;
+        try
+        {
+            Content = TemporaryFile.Create(Path.GetTempPath());
+
+            // A read of a stalled pipe cannot be cancelled.
+            await original.CopyToAsync(Content, cancellationToken).WaitAsync(cancellationToken);
+            Content.Position = 0;
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            throw new ToolException($"Cannot copy '{Location}' to {Path.GetTempPath()}. {DataFiles.Explain(failure)}");
         }
     }
 

@@ -17,10 +17,14 @@ internal static class RestoreCommand
         var prefix = TransferArguments.CreatePrefixOption("Restore only the keys with this prefix.");
         var exclude = new Option<string[]>("--exclude")
         {
-            Description = "Leave the keys with this prefix as they are, such as locks. You can repeat the option.",
+            Description = "Leave the keys with this prefix as they are. You can repeat the option.",
             HelpName = "prefix",
         };
-        var overwrite = TransferArguments.CreateOverwriteOption();
+        var keepExisting = new Option<bool>("--keep-existing")
+        {
+            Description = "Restore only the absent keys. By default, nothing is written if existing keys differ from the backup.",
+        };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Replace the values of existing keys, except live locks." };
         var deleteExtra = new Option<bool>("--delete-extra")
         {
             Description = "Overwrite, and also delete the keys that the backup covers but does not contain. Asks for confirmation first.",
@@ -45,13 +49,19 @@ internal static class RestoreCommand
         var s3 = new S3Arguments();
         var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
         {
-            file, prefix, exclude, until, since, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout,
-            s3.Endpoint, s3.Addressing,
+            file, prefix, exclude, until, since, keepExisting, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate,
+            transfer.Timeout, s3.Endpoint, s3.Addressing,
         };
         command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
-        command.RejectTogether(fast, overwrite, "--fast only creates keys, so it cannot be used with --overwrite.");
-        command.RejectTogether(fast, deleteExtra, "--fast only creates keys, so it cannot be used with --delete-extra.");
-        command.RejectTogether(since, fast, "--fast only creates keys, so it cannot be used with --since.");
+        foreach (var creating in (Option[])[fast, keepExisting])
+        {
+            foreach (var replacing in (Option[])[overwrite, deleteExtra, since])
+            {
+                command.RejectTogether(
+                    creating, replacing, $"{creating.Name} only creates keys, so it cannot be used with {replacing.Name}.");
+            }
+        }
+
         command.RejectTogether(since, deleteExtra, "--since deletes the keys that were deleted, so it cannot be used with --delete-extra.");
         command.RejectTogether(since, salvage, "--since needs an intact chain. Select its last intact moment with --until, not --salvage.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
@@ -65,10 +75,12 @@ internal static class RestoreCommand
             var moments = new MomentOptions { Until = run.ValueOf(until), Since = run.ValueOf(since), Salvages = run.ValueOf(salvage) };
             await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file), moments);
             RejectIfShrunk(source);
+            await source.MakeSeekableAsync(run.Stopping);
             await using var cluster = await run.ConnectAsync();
             var restore = new RestoreSteps(run, transfer, cluster, source.Content, filter)
             {
                 Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra) || moments.Since is not null,
+                KeepsExisting = run.ValueOf(keepExisting),
                 Salvages = run.ValueOf(salvage),
                 IsFast = run.ValueOf(fast),
                 AppliesChanges = moments.Since is not null,
@@ -81,7 +93,7 @@ internal static class RestoreCommand
             });
             outcome = outcome with { Result = outcome.Result with { Damage = outcome.Result.Damage ?? source.Damage } };
             await WarnAsync(run.Terminal, outcome, restore.AppliesChanges ? null : run.ValueOf(prefix));
-            var hasMoment = HasMoment(outcome, restore.Overwrites);
+            var hasMoment = HasMoment(outcome, restore);
             var wantsMoment = moments.Until is not null || outcome.Result.Backup?.Position is not null;
             if (wantsMoment && !hasMoment)
             {
@@ -95,11 +107,11 @@ internal static class RestoreCommand
     }
 
     /// <summary>
-    /// Whether the cluster has exactly the backup's state, so that <c>--since</c> can continue from it. Keys that were there before may be
-    /// of an earlier moment, for example after an interrupted restore, and only <c>--delete-extra</c> and <c>--since</c> remove those.
+    /// Whether the cluster has the backup's state, so that <c>--since</c> can continue from it. <c>--keep-existing</c> and
+    /// <c>--overwrite</c> alone can leave keys of another moment.
     /// </summary>
-    private static bool HasMoment(RestoreOutcome outcome, bool overwrites) =>
-        outcome.Result.Report is { Rejected: 0, Existing: 0 } && (!overwrites || outcome.Deleted is not null);
+    private static bool HasMoment(RestoreOutcome outcome, RestoreSteps restore) => outcome.Result.Report is { Rejected: 0, Existing: 0 }
+        && (restore is { Overwrites: false, KeepsExisting: false } || outcome.DeletedCount is not null);
 
     private static void RejectIfShrunk(BackupSource source)
     {
@@ -147,9 +159,9 @@ internal static class RestoreCommand
             await terminal.WriteMessageAsync($"Warning: the backup is not of one moment, and may hold part of a transaction. {reason}");
         }
 
-        if (outcome.ExpiringKeysWarning is { } warning)
+        if (report.DescribeLocks(KeyText.Format) is { } locks)
         {
-            await terminal.WriteMessageAsync(warning);
+            await terminal.WriteMessageAsync($"Note: {locks}");
         }
 
         if (prefix is not null && backup is not null && report.Processed == 0)
@@ -160,7 +172,7 @@ internal static class RestoreCommand
 
     private static Task PrintAsync(Invocation run, RestoreOutcome outcome, DateTimeOffset? consistentAt, bool printsMoment)
     {
-        var ((report, backup, damage), isDryRun, extra) = outcome;
+        var ((report, backup, damage), isDryRun, deletedCount) = outcome;
         var json = new
         {
             report.Written,
@@ -172,11 +184,11 @@ internal static class RestoreCommand
             damage,
             backup = backup is null ? null : new { keys = backup.KeyCount, backup.Prefix, backup.StartedAt, backup.Warnings },
             report.Unchanged,
-            deleted = extra?.Count,
-            changedWithTtl = outcome.Expiring.Count,
+            deleted = deletedCount,
+            locks = report.Locks.Count,
             consistentAt,
         };
-        var deleted = extra is { Count: var count } ? $" {(isDryRun ? "Would delete" : "Deleted")} {CountText.OfKeys(count)}." : "";
+        var deleted = deletedCount is { } count ? $" {(isDryRun ? "Would delete" : "Deleted")} {CountText.OfKeys(count)}." : "";
         var moment = printsMoment && consistentAt is { } time ? $" The moment is {MomentText.Of(time)}." : "";
         var summary = WriteReportText.Summarize(report, isDryRun ? "Would restore" : "Restored", isDryRun);
         return run.PrintAsync(json, summary + deleted + moment);

@@ -5,6 +5,7 @@ using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.DaprState.Keys;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
@@ -15,19 +16,23 @@ namespace DaprDynamo.Tool.Commands;
 /// <summary>What <c>restore</c> has done, or would do.</summary>
 /// <param name="Result">The outcomes of the backup's keys.</param>
 /// <param name="IsDryRun">Whether the numbers are predictions.</param>
-/// <param name="Deleted">The deleted keys; null without <c>--delete-extra</c> or <c>--since</c>.</param>
-internal sealed record RestoreOutcome(RestoreResult Result, bool IsDryRun, ExtraKeyCount? Deleted = null)
+/// <param name="DeletedCount">The number of deleted keys; null without <c>--delete-extra</c> or <c>--since</c>.</param>
+internal sealed record RestoreOutcome(RestoreResult Result, bool IsDryRun, long? DeletedCount = null)
 {
-    internal ExpiringKeys Expiring => Result.Report.ReplacedExpiring.Add(Deleted?.Expiring ?? default);
-
-    internal string? ExpiringKeysWarning =>
-        Expiring.Describe(IsDryRun, KeyText.Format) is { } warning ? $"Warning: {warning} --exclude PREFIX leaves locks alone." : null;
+    internal RestoreOutcome With(ExtraKeyCount extra) => this with
+    {
+        Result = Result with { Report = Result.Report with { Locks = Result.Report.Locks.Add(extra.Locks) } },
+        DeletedCount = extra.Count,
+    };
 }
 
 /// <summary>Runs the steps of <c>restore</c> with a progress display, and says after a failure what has been changed.</summary>
+/// <param name="input">The backup, which can seek.</param>
 internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, ClusterClients cluster, Stream input, KeyFilter filter)
 {
     internal bool Overwrites { get; init; }
+
+    internal bool KeepsExisting { get; init; }
 
     internal bool Salvages { get; init; }
 
@@ -40,25 +45,18 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     internal async Task<RestoreOutcome> WriteAsync(bool isDryRun)
     {
         var activity = isDryRun ? "Comparing" : "Restoring";
-        var result = await KeyProgress.ShowAsync(run.Terminal, input.CanSeek ? "Verifying the file" : activity, progress =>
+        var result = await KeyProgress.ShowAsync(run.Terminal, "Verifying the file", progress =>
         {
-            var options = transfer.ToWriteOptions(run, progress) with
+            var job = new RestoreJob(cluster.Keys.ExtendLimits(), CreateOptions(progress) with { IsDryRun = isDryRun })
             {
-                Overwrites = Overwrites,
-                IsDryRun = isDryRun,
-                CreatesUnconditionally = IsFast,
-                AppliesChanges = AppliesChanges,
-            };
-            var job = new RestoreJob(cluster.Keys.ExtendLimits(), options)
-            {
-                Prefix = filter.Prefix,
-                ExcludedPrefixes = filter.ExcludedPrefixes,
+                Filter = filter,
+                KeepsExisting = KeepsExisting,
                 Salvages = Salvages,
                 OnVerified = keyCount => progress.Begin(activity, keyCount),
             };
             return RunAsync(job, isDryRun);
         }, run.Stopping);
-        return new RestoreOutcome(result, isDryRun, AppliesChanges ? new(result.Report.Deleted, Expiring: default) : null);
+        return new RestoreOutcome(result, isDryRun, AppliesChanges ? result.Report.Deleted : null);
     }
 
     /// <summary>Writes and deletes the keys of an increment.</summary>
@@ -66,7 +64,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     {
         if (!isDryRun && !isConfirmed)
         {
-            await ConfirmAsync(await WriteAsync(isDryRun: true), filter.Prefix);
+            await ConfirmAsync(await WriteAsync(isDryRun: true), [filter.Prefix]);
             input.Position = 0;
         }
 
@@ -76,30 +74,34 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     /// <summary>Returns the selected keys to their saved state. It deletes last, so that a failed restore has removed nothing.</summary>
     internal async Task<RestoreOutcome> WriteAndDeleteExtraAsync(bool isDryRun, bool isConfirmed)
     {
-        if (!input.CanSeek)
-        {
-            throw new ToolException("--delete-extra reads the backup several times, so it needs a file.", ExitCodes.BadArguments);
-        }
-
-        var start = input.Position;
         var extra = await KeyProgress.ShowAsync(run.Terminal, "Finding extra keys", FindExtraAsync, run.Stopping);
         if (isDryRun || !isConfirmed)
         {
-            input.Position = start;
-            var predicted = await WriteAsync(isDryRun: true) with { Deleted = extra.Found };
+            input.Position = 0;
+            var predicted = (await WriteAsync(isDryRun: true)).With(extra.Found);
             if (isDryRun)
             {
                 return predicted;
             }
 
-            await ConfirmAsync(predicted, extra.Prefix);
+            await ConfirmAsync(predicted, extra.Prefixes);
         }
 
-        input.Position = start;
+        input.Position = 0;
         var written = await WriteAsync(isDryRun: false);
         var deleted = await KeyProgress.ShowAsync(run.Terminal, "Deleting", progress => DeleteAsync(extra, progress), run.Stopping);
-        return written with { Deleted = deleted };
+        return written.With(deleted);
     }
+
+    private WriteOptions CreateOptions(KeyProgress progress) => transfer.ToWriteOptions(run, progress) with
+    {
+        Overwrites = Overwrites,
+        CreatesUnconditionally = IsFast,
+        AppliesChanges = AppliesChanges,
+
+        // A standby has no clients. Its locks are copies, which must follow their originals.
+        IsLock = AppliesChanges ? null : KeyOwners.IsLock,
+    };
 
     private async Task<RestoreResult> RunAsync(RestoreJob job, bool isDryRun)
     {
@@ -112,10 +114,17 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
             var outcome = job.Report.Written switch
             {
                 > 0 and var written when !isDryRun => $"Restored {CountText.OfKeys(written)}.",
-                _ when invalid.IsSalvageable && input.CanSeek => "Nothing was written. Add --salvage to restore the intact keys.",
+                _ when invalid.IsSalvageable => "Nothing was written. Add --salvage to restore the intact keys.",
                 _ => "Nothing was written.",
             };
             throw new ToolException($"{invalid.Message} {outcome}");
+        }
+        catch (MixedStateException mixed)
+        {
+            throw new ToolException(
+                $"{mixed.Describe(KeyText.Format)} Add --delete-extra to return to the saved state, --overwrite to replace only the "
+                + "backup's keys, or --keep-existing to restore only the absent ones.",
+                ExitCodes.ConditionNotMet);
         }
         catch (DaprDynamoException failure)
         {
@@ -127,7 +136,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     {
         try
         {
-            return await ExtraKeys.FindAsync(cluster.Keys, input, filter, transfer.ToSourceOptions(run, progress), run.Stopping);
+            return await ExtraKeys.FindAsync(cluster.Keys, input, filter, CreateOptions(progress), run.Stopping);
         }
         catch (BackupFileException unusable)
         {
@@ -139,17 +148,11 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
         }
     }
 
-    private async Task ConfirmAsync(RestoreOutcome predicted, string prefix)
+    private Task ConfirmAsync(RestoreOutcome predicted, IReadOnlyList<string> prefixes)
     {
-        if (predicted.ExpiringKeysWarning is { } warning)
-        {
-            await run.Terminal.WriteMessageAsync(warning);
-        }
-
-        var scope = prefix.Length > 0 ? KeyText.DescribePrefix(prefix) : " of the whole cluster";
-        var deleted = CountText.OfKeys(predicted.Deleted!.Value.Count);
-        await run.Terminal.ConfirmAsync(
-            cluster.Name, $"Delete {deleted}{scope}, and restore {CountText.OfKeys(predicted.Result.Report.Written)}?");
+        var scope = prefixes.Contains("") ? " of the whole cluster" : string.Join(" or", prefixes.Select(KeyText.DescribePrefix));
+        var (deleted, written) = (CountText.OfKeys(predicted.DeletedCount!.Value), CountText.OfKeys(predicted.Result.Report.Written));
+        return run.Terminal.ConfirmAsync(cluster.Name, $"Delete {deleted}{scope}, and restore {written}?");
     }
 
     private async Task<ExtraKeyCount> DeleteAsync(ExtraKeys extra, KeyProgress progress)

@@ -59,8 +59,8 @@ internal static class JsonResults
             """,
         "restore" => """
             {"written","replaced","existing","expired","rejected","dryRun","damage","backup":{"keys","prefix","startedAt","warnings"},
-            "unchanged","deleted","changedWithTtl","consistentAt"}
-            Only a dry run counts 'replaced'. 'consistentAt' is the moment for a later --since.
+            "unchanged","deleted","locks","consistentAt"}
+            Only a dry run counts 'replaced'. 'locks' are left alone. 'consistentAt' is the moment for a later --since.
             """,
         "export" => """{"file","keys","prefix","format","oversizedKeys"}""",
         "import" => """

@@ -184,7 +184,7 @@ internal sealed class BackupRun(BackupOptions options)
         var small = await RunToolAsync(cluster, folder, "restore", FileOf(_tenth));
         var reference = new SampleKeys("reference/", Math.Max(MinCreateCount, _tenth.Count), options.ValueSizeBytes);
         var createRate = await CreateInBatchesAsync(client, reference);
-        var large = await RunToolAsync(cluster, folder, "restore", FileOf(_all));
+        var large = await RunToolAsync(cluster, folder, "restore", FileOf(_all), "--keep-existing");
         return (new Measurement(small, large, createRate), await CountWrongKeysAsync(client, _all));
     }
 

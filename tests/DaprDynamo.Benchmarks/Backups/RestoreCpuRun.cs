@@ -61,7 +61,7 @@ internal sealed class RestoreCpuRun(int keyCount, int valueSizeBytes)
             await writer.CompleteAsync([]);
         }
 
-        await BackupRun.RunToolAsync(cluster, folder.Path, ["restore", "keys.backup", .. options]);
+        await BackupRun.RunToolAsync(cluster, folder.Path, ["restore", "keys.backup", "--keep-existing", .. options]);
     }
 
     /// <returns>The exit code. A default restore runs Paxos for each key, and has no target.</returns>

@@ -105,7 +105,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
             EntryOf($"{_prefix}in/too-large", Value($"\"{new string('x', KeyApi.MaxBatchSizeBytes)}\"")),
         ]);
 
-        var (report, _, _) = await new RestoreJob(Small, new WriteOptions()) { Prefix = $"{_prefix}in/" }.RunAsync(new MemoryStream(file));
+        var (report, _, _) = await new RestoreJob(Small, new()) { Filter = new($"{_prefix}in/") }.RunAsync(new MemoryStream(file));
 
         Assert.Equal((1, 1, 2), (report.Written, report.Expired, report.Rejected));
         Assert.Equal([$"{_prefix}in/too-far", $"{_prefix}in/too-large"], report.Rejections.Select(rejection => rejection.Key).Order());
@@ -113,18 +113,17 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     }
 
     [Theory]
-    [InlineData(false, false, 0)]
-    [InlineData(true, false, 5)]
-    [InlineData(false, true, 5)]
-    public async Task Keys_of_a_truncated_file_are_restored_only_from_a_pipe_or_when_salvaged(bool isPipe, bool salvages, int restoredCount)
+    [InlineData(false, 0)]
+    [InlineData(true, 5)]
+    public async Task Keys_of_a_truncated_file_are_restored_only_when_salvaged(bool salvages, int restoredCount)
     {
         var entries = Numbered(_prefix, count: 5);
 
         // Cut into the last checksum, which follows the entries and their own checksum.
         var truncated = (await FileOfAsync(entries))[..^30];
-        var job = new RestoreJob(Small, new WriteOptions()) { Salvages = salvages };
+        var job = new RestoreJob(Small, new WriteOptions()) { Filter = new(_prefix), Salvages = salvages };
 
-        var running = job.RunAsync(isPipe ? PipeOf(truncated) : new MemoryStream(truncated));
+        var running = job.RunAsync(new MemoryStream(truncated));
 
         var damage = salvages ? (await running).Damage : (await Assert.ThrowsAsync<BackupFileException>(() => running)).Message;
         Assert.StartsWith("The backup is truncated", damage, StringComparison.Ordinal);
@@ -235,7 +234,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         .Select(TextOf);
 
     private static async Task<WriteReport> RestoreAsync(DaprDynamoClient client, byte[] file, WriteOptions options) =>
-        (await new RestoreJob(client, options).RunAsync(new MemoryStream(file))).Report;
+        (await new RestoreJob(client, options) { KeepsExisting = true }.RunAsync(new MemoryStream(file))).Report;
 
     /// <summary>A cluster with more nodes than replicas, and a cluster of one node.</summary>
     public sealed class Clusters : IAsyncLifetime

@@ -95,7 +95,7 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
     }
 
     [Theory]
-    [InlineData("--json", false)]
+    [InlineData("--json --keep-existing", false)]
     [InlineData("--json --overwrite", false)]
     [InlineData("--json --delete-extra --yes", true)]
     public async Task Repeated_restore_reports_a_moment_only_if_the_cluster_has_it(string options, bool hasMoment)

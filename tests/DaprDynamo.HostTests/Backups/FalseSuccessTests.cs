@@ -67,7 +67,7 @@ public sealed class FalseSuccessTests(TwoClusters clusters) : IClassFixture<TwoC
     public async Task Restore_fails_if_another_cluster_takes_over_the_address()
     {
         using var http = new HttpClient(new ClusterSwitch(clusters.Second.Address));
-        var job = new RestoreJob(BackupRestoreTests.Clusters.ClientOf(http, clusters.First.Address), new WriteOptions());
+        var job = new RestoreJob(BackupRestoreTests.Clusters.ClientOf(http, clusters.First.Address), new()) { Filter = new(_prefix) };
         var file = await FileOfAsync(Numbered(_prefix, EntryWriter.MaxKeysPerBatch + 1));
 
         var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => job.RunAsync(new MemoryStream(file)));

@@ -49,10 +49,10 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
             using var interruption = new Interruption(step, takesEffect, killsTool);
             using var http = new HttpClient(interruption, disposeHandler: false);
 
-            var failure = await Record.ExceptionAsync(
-                () => new RestoreJob(node.ClientOf(http), options).RunAsync(new MemoryStream(file), interruption.Killed));
+            var job = new RestoreJob(node.ClientOf(http), options) { KeepsExisting = !overwrites };
+            var failure = await Record.ExceptionAsync(() => job.RunAsync(new MemoryStream(file), interruption.Killed));
             var afterInterruption = await ReadClusterAsync(node.Client, prefix);
-            await new RestoreJob(node.Client, options).RunAsync(new MemoryStream(file));
+            await new RestoreJob(node.Client, options) { KeepsExisting = !overwrites }.RunAsync(new MemoryStream(file));
 
             var expected = (overwrites ? entries : [.. entries[..^2], .. existing]).Select(TextOf).ToList();
             Assert.Equal(step <= requests, interruption.HasHappened);

@@ -92,7 +92,7 @@ public sealed class RecordSizeTests
         await using var node = await TestNode.StartAsync(configure: services => services.AddSingleton(new RequestBodyReader(1000)));
         var large = Value($"\"{new string('x', 1000)}\"");
         var file = await FileOfAsync([EntryOf("a", large, large), EntryOf("b", Value("1"), Value("2"))]);
-        var job = new RestoreJob(BackupRestoreTests.Clusters.ClientOf(node.Http, node.Address), new WriteOptions());
+        var job = new RestoreJob(BackupRestoreTests.Clusters.ClientOf(node.Http, node.Address), new()) { KeepsExisting = true };
 
         var report = (await job.RunAsync(new MemoryStream(file))).Report;
 
@@ -112,7 +112,7 @@ public sealed class RecordSizeTests
         Entry[] entries = [EntryOf("a", large), EntryOf("b", Value("1")), EntryOf("c", large, Value("2"))];
         using var export = new MemoryStream();
 
-        await new RestoreJob(client, new WriteOptions()).RunAsync(new MemoryStream(await FileOfAsync(entries)));
+        await new RestoreJob(client, new()) { KeepsExisting = true }.RunAsync(new MemoryStream(await FileOfAsync(entries)));
         await ExportWriter.WriteAsync(entries.ToAsyncEnumerable(), export, format, []);
 
         Assert.True(entries.Select(TextOf).SequenceEqual(await ReadClusterAsync(client, prefix: "")));

@@ -41,19 +41,16 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
     }
 
     [Fact]
-    public async Task Overwrite_warns_of_a_live_lock_and_exclude_protects_it()
+    public async Task Overwrite_leaves_excluded_keys_alone()
     {
-        await BackUpAsync(Key("locks/job", Value("\"old holder\"", Tomorrow)), Key("order", Value("1")), Key("other", Value("1")));
-        await WriteAsync(Key("locks/job", Value("\"new holder\"", Tomorrow)), Key("order", Value("2")), Key("other", Value("2")));
+        await BackUpAsync(Key("jobs/1", Value("1")), Key("order", Value("1")), Key("other", Value("1")));
+        await WriteAsync(Key("jobs/1", Value("2")), Key("order", Value("2")), Key("other", Value("2")));
 
-        var predicted = (await _tool.RunAsync("restore", FilePath, "--overwrite", "--dry-run")).ShouldSucceed();
-        Assert.Contains($"1 key with a TTL, such as '{_prefix}locks/job'", predicted.Messages, StringComparison.Ordinal);
         var restored = await _tool.RunAsync(
-            "restore", FilePath, "--overwrite", "--prefix", _prefix, "--exclude", $"{_prefix}locks/", "--exclude", $"{_prefix}other");
+            "restore", FilePath, "--overwrite", "--prefix", _prefix, "--exclude", $"{_prefix}jobs/", "--exclude", $"{_prefix}other");
 
-        Assert.Equal("Restored 1 key.", restored.ShouldSucceed().Output.TrimEnd());
-        Assert.DoesNotContain("TTL", restored.Messages, StringComparison.Ordinal);
-        Assert.Equal("new holder", (await node.Client.GetAsync<string>($"{_prefix}locks/job")).Value);
+        restored.ShouldSucceed();
+        Assert.Equal([2, 1, 2], await node.Client.ListAsync<int>(_prefix).Select(static each => each.Value.Value).ToListAsync());
     }
 
     /// <summary>UTF-16 orders the emoji before U+FB01, and the store's UTF-8 orders it after.</summary>
@@ -77,7 +74,6 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
         var restored = (await _tool.RunAsync("y\n", restore)).ShouldSucceed();
 
         Assert.Contains($"Delete 3 keys with the prefix '{_prefix}'", unconfirmed.Messages, StringComparison.Ordinal);
-        Assert.Contains("1 key with a TTL", unconfirmed.Messages, StringComparison.Ordinal);
         Assert.Equal(3, predicted.Json.GetProperty("deleted").GetInt32());
         Assert.Equal("Restored 2 keys. Skipped 2 keys that had not changed. Deleted 3 keys.", restored.Output.TrimEnd());
         Assert.True(await node.Client.DeleteAsync($"{_prefix}locks/job"));
@@ -118,8 +114,8 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
         await node.Client.DeleteAsync($"{_prefix}a");
         await node.Client.DeleteAsync($"{_prefix}b");
 
-        var first = (await _tool.RunAsync("restore", FilePath, "--fast", "--json")).ShouldSucceed().Json;
-        var second = (await _tool.RunAsync("restore", FilePath, "--fast", "--json")).ShouldSucceed().Json;
+        var first = (await _tool.RunAsync("restore", FilePath, "--fast", "--keep-existing", "--json")).ShouldSucceed().Json;
+        var second = (await _tool.RunAsync("restore", FilePath, "--fast", "--keep-existing", "--json")).ShouldSucceed().Json;
 
         Assert.Equal((2, 3), (first.GetProperty("written").GetInt32(), second.GetProperty("existing").GetInt32()));
         Assert.Equal(expected, await ReadClusterAsync(node.Client, _prefix));

@@ -42,7 +42,7 @@ public sealed class SecondClusterRemedyTests
         (await tool.RunAsync("backup", backup, "--address", cluster[1].Address.ToString())).ShouldSucceed();
         await RestartAsync(withEmptyDisk: true, seeds);
         await cluster[1].WaitUntilReadyAsync();
-        (await tool.RunAsync("restore", backup)).ShouldSucceed();
+        (await tool.RunAsync("restore", backup, "--keep-existing")).ShouldSucceed();
 
         (await api.GetAsync("old")).ShouldHaveValues("1");
         (await api.GetAsync("new")).ShouldHaveValues("2");

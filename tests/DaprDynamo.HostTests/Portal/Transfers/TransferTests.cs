@@ -225,5 +225,26 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
         Assert.Equal($"restore file backup.gz with prefix {_prefix}b", (await fixture.ReadLatestAuditEntryAsync()).What);
     }
 
+    [Theory]
+    [InlineData(false, "5")]
+    [InlineData(true, "0")]
+    public async Task Restore_beside_differing_keys_needs_a_choice_and_spares_a_live_lock(bool overwrites, string paid)
+    {
+        var saved = await Samples.FileOfAsync(
+            ((string[])["cart", "lock", "paid"]).Select(name => Samples.EntryOf(_prefix + name, Samples.Value("0"))));
+        await fixture.Client.CreateAsync($"{_prefix}paid", 5);
+        await fixture.Client.CreateAsync($"{_prefix}lock", "holder", TimeSpan.FromHours(1));
+        await using var session = fixture.CreateSession(await fixture.SignInAsync(OperatorToken));
+        await OpenAsync(session, "backup.gz", saved);
+        await session.ChangeAsync(new ImportForm { RestoredPrefix = _prefix });
+
+        await session.WriteAsync(overwrites: false, isDryRun: false);
+        Assert.NotNull(session.Outcome!.Error);
+        Assert.Equal(2, await fixture.Client.ListAsync(_prefix).CountAsync());
+        await session.WriteAsync(overwrites, isDryRun: false, keepsExisting: !overwrites);
+
+        Assert.Equal(["0", "\"holder\"", paid], [await ReadAsync("cart"), await ReadAsync("lock"), await ReadAsync("paid")]);
+    }
+
     private async Task<string> ReadAsync(string name) => (await fixture.Client.GetAsync<JsonElement>(_prefix + name)).Value.GetRawText();
 }

@@ -59,6 +59,7 @@ internal static partial class CommandSpecs
         {
             ["--prefix"] = new(t => $"{t.Prefix}z", t => !t.Keys.Contains($"{t.Prefix}y")),
             ["--exclude"] = new(t => $"{t.Prefix}y", t => !t.Keys.Contains($"{t.Prefix}y")),
+            ["--keep-existing"] = Flag(t => t.After.ETag == t.Before.ETag),
             ["--overwrite"] = Flag(t => t.Has("--dry-run") ? t.Prints("replacing") : t.Has("--prefix") || IsWritten(t)),
             ["--delete-extra"] = Flag(t => t.Has("--prefix") || t.Keys.Contains($"{t.Prefix}b") == t.Has("--dry-run")),
             ["--yes"] = Yes,
@@ -74,15 +75,25 @@ internal static partial class CommandSpecs
             ["--s3-addressing"] = UnusedOption("path"),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
-        new CommandForm(t => [t.WriteBackup()], t => IsRestored(t) && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag))
+        new CommandForm(t => [t.WriteBackup()], IsRestored)
         {
-            Rejects = ["--yes"],
+            Always = ["--keep-existing"],
+            Rejects = ["--yes", "--overwrite", "--delete-extra"],
+        },
+        new CommandForm(t => [t.WriteBackup()], IsRestored)
+        {
+            Always = ["--overwrite"],
+            Rejects = ["--yes", "--fast", "--keep-existing"],
             Omits = ["--delete-extra"],
         },
-        new CommandForm(t => [t.WriteBackup()], IsRestored) { Always = ["--delete-extra", "--yes"], Rejects = ["--salvage", "--fast"] })
+        new CommandForm(t => [t.WriteBackup()], IsRestored)
+        {
+            Always = ["--delete-extra", "--yes"],
+            Rejects = ["--salvage", "--fast", "--keep-existing"],
+        })
     {
         // This exclusion lies outside this prefix. UndoTests combines the two options.
-        Exclusive = [["--fast", "--overwrite"], ["--prefix", "--exclude"]],
+        Exclusive = [["--prefix", "--exclude"]],
         NeedServer = ["--s3-endpoint", "--s3-addressing", "--until", "--since"],
     };
 

@@ -34,7 +34,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         var restore = (await _tool.PipeAsync(_tool.BinaryOutput, ["restore", "-"])).ShouldSucceed();
 
         Assert.Equal(("", $"Backed up 2 keys with the prefix '{_prefix}'."), (backup.Output, backup.Messages.TrimEnd().Split('\n')[^1]));
-        Assert.Equal("Restored 1 key. Skipped 1 key that already existed; --overwrite replaces them.", restore.Output.TrimEnd());
+        Assert.Equal("Restored 1 key. Skipped 1 key that had not changed.", restore.Output.TrimEnd());
         Assert.Equal(1, (await node.Client.GetAsync<int>($"{_prefix}a")).Value);
     }
 
@@ -111,7 +111,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         string[] lenient = save == "backup" ? ["--allow-inconsistent"] : [];
 
         var saved = (await _tool.RunAsync([save, path, "--json", "--address", fake.Urls.First(), .. lenient])).ShouldSucceed();
-        var loaded = (await _tool.RunAsync(load, path)).ShouldEndWith(ExitCodes.Failed);
+        var loaded = (await _tool.RunAsync(load, path, "--overwrite")).ShouldEndWith(ExitCodes.Failed);
 
         Assert.Contains(warning, saved.Messages, StringComparison.Ordinal);
         Assert.Equal("""["hot"]""", saved.Json.GetProperty("oversizedKeys").GetRawText());

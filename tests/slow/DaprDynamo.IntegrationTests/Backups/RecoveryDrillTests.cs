@@ -67,7 +67,8 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
         foreach (var command in Recovery)
         {
             Assert.Contains(lastBackup, await shell.RunAsync(command, ExitCodes.BadArguments), StringComparison.Ordinal);
-            await shell.RunAsync(command.Replace("s3://backups/shop", lastBackup, StringComparison.Ordinal));
+            var named = command.Replace("s3://backups/shop", lastBackup, StringComparison.Ordinal);
+            await shell.RunAsync(command.Contains(" restore ", StringComparison.Ordinal) ? $"{named} --keep-existing" : named);
         }
 
         // An order that was created during the last backup may be missing, even if a later one is not.
