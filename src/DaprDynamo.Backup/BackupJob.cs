@@ -27,8 +27,8 @@ public sealed class BackupJob(DaprDynamoClient client, SourceOptions options)
     /// <summary>Called with the number of keys that have been scanned so far.</summary>
     public Action<long>? OnProgress { get; init; }
 
-    /// <summary>The cluster whose chain the backup starts, so that it records its log position; null if no increments follow.</summary>
-    public string? FollowedClusterId { get; init; }
+    /// <summary>The chain that the backup starts, so that it records its log position; null if no increments follow.</summary>
+    public (string ClusterId, TimeSpan Interval)? Chain { get; init; }
 
     /// <summary>Whether to save a backup that may hold part of a transaction, if no moment can be had.</summary>
     public bool AcceptsInconsistency { get; init; }
@@ -53,7 +53,7 @@ public sealed class BackupJob(DaprDynamoClient client, SourceOptions options)
     {
         ArgumentNullException.ThrowIfNull(openOutput);
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
-        var clusterId = FollowedClusterId;
+        var clusterId = Chain?.ClusterId;
         for (var attempt = 1; ; attempt++)
         {
             // Read one key first, to wait for a node that is down, or to fail.
@@ -121,7 +121,8 @@ public sealed class BackupJob(DaprDynamoClient client, SourceOptions options)
             var origin = new BackupOrigin(startedAt, options.Prefix, source.ClusterId)
             {
                 ConsistentAt = follower.ConsistentAt,
-                Position = follower.ConsistentAt is null || FollowedClusterId is null ? null : follower.Position,
+                Position = follower.ConsistentAt is null || Chain is null ? null : follower.Position,
+                Interval = Chain?.Interval,
             };
             return (await WriteAsync(await openOutput(origin), origin, follower, source.Warnings, cancellationToken), null, false);
 

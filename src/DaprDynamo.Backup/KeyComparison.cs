@@ -28,6 +28,7 @@ internal readonly record struct ComparedKey(string Key, KeyMatch Match, bool IsL
 /// <param name="options">The rate, the retries, and the rule for locks.</param>
 internal sealed class KeyComparison(IDaprDynamoClient client, BackupSelection saved, WriteOptions options, ReadScope scope)
 {
+    private readonly ClusterTime _time = new(client, options);
     private string? _clusterId;
 
     /// <inheritdoc cref="EntrySource.ReadAsync" path="/exception"/>
@@ -43,7 +44,8 @@ internal sealed class KeyComparison(IDaprDynamoClient client, BackupSelection sa
                 hasEntry = await entries.MoveNextAsync();
             }
 
-            var values = hasEntry && entries.Current.Key == live.Key ? entries.Current.ValuesAt(options.Time.GetUtcNow()) : [];
+            var isSaved = hasEntry && entries.Current.Key == live.Key;
+            var values = isSaved ? await _time.FindLiveValuesAsync(entries.Current, cancellationToken) : [];
             var match = values.Count == 0 ? KeyMatch.Extra
                 : EntryComparer.HaveSameItems(values, live.Values) ? KeyMatch.Equal
                 : KeyMatch.Different;
@@ -64,7 +66,7 @@ internal sealed class KeyComparison(IDaprDynamoClient client, BackupSelection sa
             Time = options.Time,
         };
         var source = new EntrySource(client, read) { ClusterId = _clusterId };
-        await foreach (var live in source.ReadAsync(cancellationToken).Where(each => saved.Filter.Includes(each.Key)))
+        await foreach (var live in source.ReadAsync(cancellationToken).Where(each => saved.Filter.FindPrefixOf(each.Key) is not null))
         {
             yield return live;
         }

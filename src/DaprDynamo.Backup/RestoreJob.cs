@@ -39,6 +39,7 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     /// <param name="cancellationToken">Cancels the restore. Keys that were already written remain.</param>
     /// <exception cref="BackupFileException">The file is not a backup, has a newer format, or is damaged and not salvaged.</exception>
     /// <exception cref="MixedStateException">Existing keys differ from the backup. Nothing was written.</exception>
+    /// <exception cref="OwnClusterException">The input holds changes that come from the target. Nothing was written.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     /// <exception cref="IOException">The file could not be read.</exception>
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
@@ -46,6 +47,7 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
         ArgumentNullException.ThrowIfNull(input);
         var keys = new BackupSelection(input, Filter) { IsIncrement = options.AppliesChanges, Salvages = Salvages };
         var keyCount = await keys.ReadAsync(cancellationToken).LongCountAsync(cancellationToken);
+        await (options.AppliesChanges ? RejectOwnClusterAsync(keys, cancellationToken) : Task.CompletedTask);
         var existing = options.Overwrites || KeepsExisting ? default : await RequireOneStateAsync(keys, cancellationToken);
         OnVerified?.Invoke(keyCount);
         var report = await _writer.WriteAsync(keys.ReadAsync(cancellationToken), cancellationToken);
@@ -57,7 +59,19 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
             Unchanged = report.Unchanged + Math.Min(report.Existing, existing.EqualCount),
             Locks = report.Locks.Add(existing.Locks),
         };
-        return new RestoreResult(report, keys.Info, keys.Damage);
+        return new RestoreResult(report, keys.Info, keys.Damage) { EmptyPrefixes = keys.EmptyPrefixes };
+    }
+
+    private async Task RejectOwnClusterAsync(BackupSelection keys, CancellationToken cancellationToken)
+    {
+        var prefix = keys.CoveredPrefixes is [var first, ..] ? first : Filter.Prefixes[0];
+        var clusterId = await new ClusterIdentityCheck(client, options).ReadClusterIdAsync(prefix, cancellationToken);
+        if (clusterId is null || clusterId == keys.Origin!.ClusterId)
+        {
+            throw new OwnClusterException(clusterId is null
+                ? "The token may not list the keys, so the target cannot be told from the chain's own cluster."
+                : "The target is the chain's own cluster, whose later writes would be reverted.");
+        }
     }
 
     /// <summary>Lists a quorum, because a restore must work while a node is down.</summary>
@@ -90,4 +104,8 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
 /// <param name="Report">The outcomes of the keys.</param>
 /// <param name="Backup">The description of the file; null if it is damaged.</param>
 /// <param name="Damage">What is wrong with a file that was salvaged; null if the file is intact.</param>
-public sealed record RestoreResult(WriteReport Report, BackupInfo? Backup, string? Damage);
+public sealed record RestoreResult(WriteReport Report, BackupInfo? Backup, string? Damage)
+{
+    /// <summary>The selecting prefixes of which the backup has no key.</summary>
+    public IReadOnlyList<string> EmptyPrefixes { get; init; } = [];
+}

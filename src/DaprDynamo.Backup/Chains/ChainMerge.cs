@@ -37,7 +37,7 @@ public sealed class ChainMerge(Func<Stream> createFile) : IDisposable
             throw new BackupFileException(ForeignFileReason);
         }
 
-        _first ??= reader.Origin;
+        _first = (_first ?? reader.Origin!) with { Interval = reader.Origin!.Interval };
         _last = reader.Info;
         return _last!;
     }

@@ -44,6 +44,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
             ConsistentAt = origin.ConsistentAt,
             Position = origin.Position,
             Predecessor = origin.Predecessor,
+            Interval = origin.Interval,
         };
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(_header, BackupJsonContext.Default.HeaderRecord));
         AppendChecksum();

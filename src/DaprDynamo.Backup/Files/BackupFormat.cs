@@ -59,8 +59,17 @@ internal sealed record HeaderRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Predecessor { get; init; }
 
-    internal BackupOrigin ToOrigin() =>
-        new(StartedAt, Prefix, ClusterId) { ConsistentAt = ConsistentAt, Position = Position, Predecessor = Predecessor };
+    /// <inheritdoc cref="BackupOrigin.Interval"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? Interval { get; init; }
+
+    internal BackupOrigin ToOrigin() => new(StartedAt, Prefix, ClusterId)
+    {
+        ConsistentAt = ConsistentAt,
+        Position = Position,
+        Predecessor = Predecessor,
+        Interval = Interval,
+    };
 }
 
 /// <summary>The line that follows the last entry. Only a complete backup has it.</summary>

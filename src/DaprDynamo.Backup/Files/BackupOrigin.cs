@@ -6,6 +6,12 @@ namespace DaprDynamo.Backup.Files;
 /// <param name="ClusterId">The ID of the cluster; null in files of release 0.3.0, and if the nodes ran an earlier release.</param>
 public sealed record BackupOrigin(DateTimeOffset StartedAt, string Prefix, string? ClusterId)
 {
+    /// <summary>The time between two moments of a chain, unless the operator chooses another.</summary>
+    public static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time between two moments of the file's chain; null if it is in none, or release 0.7.0 wrote it.</summary>
+    public TimeSpan? Interval { get; init; }
+
     /// <inheritdoc cref="BackupInfo.ConsistentAt"/>
     public DateTimeOffset? ConsistentAt { get; init; }
 

@@ -12,6 +12,7 @@ namespace DaprDynamo.Backup.Files;
 public sealed class BackupSelection(Stream input, KeyFilter filter)
 {
     private readonly long _start = input.Position;
+    private readonly HashSet<string> _foundPrefixes = [];
 
     /// <summary>Whether the file is an increment.</summary>
     public bool IsIncrement { get; init; }
@@ -34,6 +35,9 @@ public sealed class BackupSelection(Stream input, KeyFilter filter)
     /// <summary>The prefixes of the keys that are both selected and covered by the backup, in order. None is part of another.</summary>
     public IReadOnlyList<string> CoveredPrefixes => filter.Within(Origin!.Prefix);
 
+    /// <summary>The selecting prefixes of which no reading has found a key.</summary>
+    public IReadOnlyList<string> EmptyPrefixes => [.. filter.Prefixes.Except(_foundPrefixes)];
+
     internal KeyFilter Filter => filter;
 
     /// <summary>Reads the selected entries.</summary>
@@ -46,8 +50,9 @@ public sealed class BackupSelection(Stream input, KeyFilter filter)
         await using var entries = file.ReadAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
         while (await MoveNextAsync(entries))
         {
-            if (filter.Includes(entries.Current.Key))
+            if (filter.FindPrefixOf(entries.Current.Key) is { } prefix)
             {
+                _foundPrefixes.Add(prefix);
                 KeyCount++;
                 yield return entries.Current;
             }

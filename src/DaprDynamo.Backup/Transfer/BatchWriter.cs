@@ -14,6 +14,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
 {
     private static readonly WriteReport ExpiredKey = new() { Expired = 1 };
 
+    private readonly ClusterTime _time = new(client, options);
     private readonly EntryComparer _comparer = new(client, options);
     private readonly ClusterIdentityCheck? _identity = options is { IsRestore: true, IsDryRun: false } ? new(client, options) : null;
     private volatile bool _hasReachedCluster;
@@ -98,10 +99,9 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     /// <summary>Gives each entry either an outcome or a failure.</summary>
     private async Task AttemptAsync(List<PendingEntry> pending, CancellationToken cancellationToken)
     {
-        var now = options.Time.GetUtcNow();
         foreach (var each in pending.Where(static each => each.Outcome is null))
         {
-            each.LiveValues = each.Entry.ValuesAt(now);
+            each.LiveValues = await _time.FindLiveValuesAsync(each.Entry, cancellationToken);
             each.Outcome = each.LiveValues.Count == 0 && !options.AppliesChanges ? ExpiredKey : null;
         }
 

@@ -54,8 +54,9 @@ internal sealed class ClusterIdentityCheck(IDaprDynamoClient client, TransferOpt
         }
     }
 
+    /// <param name="key">A key, or a prefix, that the caller may list.</param>
     /// <returns>Null if the caller may not list, or the key is invalid. The write of such a key reports the error.</returns>
-    private async Task<string?> ReadClusterIdAsync(string key, CancellationToken cancellationToken)
+    internal async Task<string?> ReadClusterIdAsync(string key, CancellationToken cancellationToken)
     {
         var retries = new RetryWindow(options);
         while (true)

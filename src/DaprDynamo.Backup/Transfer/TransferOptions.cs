@@ -17,7 +17,7 @@ public abstract record TransferOptions
     /// <summary>Called with the reason, as a sentence, before each wait for a retry. It may be called concurrently.</summary>
     public Action<string>? OnRetry { get; init; }
 
-    /// <summary>The clock for the rate limit, the retries and expiry.</summary>
+    /// <summary>The clock for the rate limit and the retries.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 

@@ -43,6 +43,25 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         }
     }
 
+    /// <summary>Returns the cluster time in milliseconds since 1970. Unless a recent response had it, it reads a key to ask.</summary>
+    /// <returns>Null if the node does not know it.</returns>
+    /// <exception cref="DaprDynamoException">The read has failed without revealing the time.</exception>
+    internal async ValueTask<long?> ReadClusterTimeMsAsync(string key, CancellationToken cancellationToken)
+    {
+        if (cluster.Clock.EstimateMs() is null)
+        {
+            var read = KeyRequest.Read(key, ReadConsistency.Eventual, quorum: 1);
+            using var response = await SendIdempotentAsync(read, cancellationToken).ConfigureAwait(false);
+            if (cluster.Clock.EstimateMs() is null)
+            {
+                // This throws the response's error, if it has one.
+                _ = response.ToRawGetResult();
+            }
+        }
+
+        return cluster.Clock.EstimateMs();
+    }
+
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were
     /// rejected without effect are retried.

@@ -52,6 +52,17 @@ internal sealed class ClusterClock(TimeProvider time)
         }
     }
 
+    /// <returns>The cluster time in milliseconds since 1970, by the latest report of any node; null if it is unknown.</returns>
+    internal long? EstimateMs()
+    {
+        lock (_lock)
+        {
+            return IfRecent(_newestTime) is { } report
+                ? report.TimeMs + (long)time.GetElapsedTime(report.ReceivedAt).TotalMilliseconds
+                : null;
+        }
+    }
+
     /// <summary>Records the response to a request that asked for the cluster time.</summary>
     internal void Record(NodeAddress node, HttpResponseMessage response)
     {

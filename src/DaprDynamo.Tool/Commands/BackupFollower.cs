@@ -166,7 +166,7 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
         var job = new BackupJob(cluster.Keys, isScheduled ? Source : Source with { Scope = ReadScope.AllReplicas })
         {
             OutputFolder = options.OutputFolder,
-            FollowedClusterId = _job.ClusterId,
+            Chain = (_job.ClusterId, options.Interval),
             AcceptsInconsistency = isScheduled && options.AcceptsInconsistency,
         };
         FollowedChain? next = null;
@@ -258,7 +258,7 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
 
     private FollowedChain StartChain(BackupName full, DateTimeOffset moment, string position)
     {
-        var chain = new FollowedChain(store, full, cluster.Backups, _log);
+        var chain = new FollowedChain(store, full, options.Interval, cluster.Backups, _log);
         chain.Follow(_job, new(moment, position, options.Interval), run.Stopping);
         return chain;
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;
@@ -25,7 +26,7 @@ internal sealed class FollowArguments
     /// <exception cref="ToolException">An option is out of range, or would have no effect.</exception>
     internal (TimeSpan Interval, TimeSpan FullEvery)? Read(Invocation run, bool hasStore)
     {
-        var interval = run.ValueOf(Interval) ?? TimeSpan.FromMinutes(1);
+        var interval = run.ValueOf(Interval) ?? BackupOrigin.DefaultInterval;
         var fullEvery = run.ValueOf(FullEvery) ?? TimeSpan.FromHours(24);
         var error = run.ValueOf(Follow) switch
         {

@@ -8,7 +8,7 @@ using DaprDynamo.Tool.Output;
 namespace DaprDynamo.Tool.Commands;
 
 /// <summary>One chain of <c>backup --follow</c>. It appends increments in the background, until it ends or is disposed of.</summary>
-internal sealed class FollowedChain(IBackupStore store, BackupName full, BackupReporter reporter, FollowLog log)
+internal sealed class FollowedChain(IBackupStore store, BackupName full, TimeSpan interval, BackupReporter reporter, FollowLog log)
     : IChainWriter, IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -66,6 +66,7 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, BackupR
                 ConsistentAt = increment.Moment,
                 Position = increment.Position,
                 Predecessor = last.Checksum,
+                Interval = interval,
             };
             try
             {

@@ -14,7 +14,10 @@ internal static class RestoreCommand
     internal static Command Create(CommandSet set)
     {
         var file = TransferArguments.CreateBackupArgument();
-        var prefix = TransferArguments.CreatePrefixOption("Restore only the keys with this prefix.");
+        var prefix = new Option<string[]>("--prefix")
+        {
+            Description = "Restore only the keys with this prefix. You can repeat the option.",
+        };
         var exclude = new Option<string[]>("--exclude")
         {
             Description = "Leave the keys with this prefix as they are. You can repeat the option.",
@@ -33,7 +36,7 @@ internal static class RestoreCommand
         var since = KeyArguments.CreateMomentOption(
             "--since",
             "Overwrite and delete only the keys that have changed since this moment, which an earlier restore has printed. "
-            + "The cluster must have had no other writes. Asks for confirmation first.");
+            + "The target must be another cluster, without other writes. Asks for confirmation first.");
         var yes = Confirmation.CreateYesOption();
         var dryRun = TransferArguments.CreateDryRunOption();
         var salvage = new Option<bool>("--salvage")
@@ -66,12 +69,12 @@ internal static class RestoreCommand
         command.RejectTogether(since, salvage, "--since needs an intact chain. Select its last intact moment with --until, not --salvage.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            if (run.ValueOf(yes) && !run.ValueOf(deleteExtra) && run.ValueOf(since) is null)
+            if (run.ValueOf(yes) && !run.ValueOf(deleteExtra) && (run.ValueOf(since) ?? run.ValueOf(until)) is null)
             {
-                throw new ToolException("--yes applies only to --delete-extra and --since.", ExitCodes.BadArguments);
+                throw new ToolException("--yes applies only to --delete-extra, --since and --until.", ExitCodes.BadArguments);
             }
 
-            var filter = CreateFilter(run.ValueOf(prefix) ?? "", run.ValueOf(exclude)!);
+            var filter = CreateFilter(run.ValueOf(prefix)!, run.ValueOf(exclude)!);
             var moments = new MomentOptions { Until = run.ValueOf(until), Since = run.ValueOf(since), Salvages = run.ValueOf(salvage) };
             await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file), moments);
             RejectIfShrunk(source);
@@ -85,6 +88,11 @@ internal static class RestoreCommand
                 IsFast = run.ValueOf(fast),
                 AppliesChanges = moments.Since is not null,
             };
+            if (moments.Until is { } time)
+            {
+                await restore.CheckMomentAsync(time, isConfirmed: run.ValueOf(yes) || run.ValueOf(dryRun));
+            }
+
             var outcome = await ((run.ValueOf(deleteExtra), restore.AppliesChanges) switch
             {
                 (true, _) => restore.WriteAndDeleteExtraAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes)),
@@ -92,7 +100,7 @@ internal static class RestoreCommand
                 _ => restore.WriteAsync(run.ValueOf(dryRun)),
             });
             outcome = outcome with { Result = outcome.Result with { Damage = outcome.Result.Damage ?? source.Damage } };
-            await WarnAsync(run.Terminal, outcome, restore.AppliesChanges ? null : run.ValueOf(prefix));
+            await WarnAsync(run.Terminal, outcome, restore.AppliesChanges ? [] : outcome.Result.EmptyPrefixes);
             var hasMoment = HasMoment(outcome, restore);
             var wantsMoment = moments.Until is not null || outcome.Result.Backup?.Position is not null;
             if (wantsMoment && !hasMoment)
@@ -125,21 +133,21 @@ internal static class RestoreCommand
     }
 
     /// <summary>Rejects an exclusion that would protect nothing, because the restore would then change the intended keys.</summary>
-    private static KeyFilter CreateFilter(string prefix, string[] exclusions)
+    private static KeyFilter CreateFilter(string[] prefixes, string[] exclusions)
     {
         if (Array.Exists(exclusions, static text => text.EndsWith('\r')))
         {
             throw new ToolException("--exclude ends in a carriage return, as a line of a Windows file does.", ExitCodes.BadArguments);
         }
 
+        var selected = new KeyFilter(Array.ConvertAll(prefixes, KeyText.Parse));
         var excluded = Array.ConvertAll(exclusions, KeyText.Parse);
-        return Array.Find(excluded, each => !each.StartsWith(prefix, StringComparison.Ordinal)) is { } outside
-            ? throw new ToolException(
-                $"--exclude '{KeyText.Format(outside)}' must start with the --prefix, '{KeyText.Format(prefix)}'.", ExitCodes.BadArguments)
-            : new(prefix) { ExcludedPrefixes = excluded };
+        return Array.Find(excluded, each => selected.FindPrefixOf(each) is null) is { } outside
+            ? throw new ToolException($"--exclude '{KeyText.Format(outside)}' must start with a --prefix.", ExitCodes.BadArguments)
+            : new(selected.Prefixes) { ExcludedPrefixes = excluded };
     }
 
-    private static async Task WarnAsync(Terminal terminal, RestoreOutcome outcome, string? prefix)
+    private static async Task WarnAsync(Terminal terminal, RestoreOutcome outcome, IReadOnlyList<string> emptyPrefixes)
     {
         var (report, backup, damage) = outcome.Result;
         await WriteReportText.WriteRejectionsAsync(terminal, report);
@@ -164,7 +172,7 @@ internal static class RestoreCommand
             await terminal.WriteMessageAsync($"Note: {locks}");
         }
 
-        if (prefix is not null && backup is not null && report.Processed == 0)
+        foreach (var prefix in emptyPrefixes.Where(prefix => prefix.Length > 0 && backup is not null))
         {
             await terminal.WriteMessageAsync($"The backup has no key{KeyText.DescribePrefix(prefix)}.");
         }

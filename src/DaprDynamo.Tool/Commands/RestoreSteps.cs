@@ -6,6 +6,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
@@ -41,6 +42,29 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     /// <inheritdoc cref="WriteOptions.AppliesChanges"/>
     internal bool AppliesChanges { get; init; }
 
+    /// <summary>Says how far the saved moment lies before the requested time, and asks if more writes than usual may be missing.</summary>
+    internal async Task CheckMomentAsync(DateTimeOffset until, bool isConfirmed)
+    {
+        BackupOrigin origin;
+        try
+        {
+            origin = await new BackupFileReader(input, AppliesChanges).ReadOriginAsync(run.Stopping);
+        }
+        catch (BackupFileException invalid)
+        {
+            throw new ToolException($"{invalid.Message} Nothing was written.");
+        }
+
+        input.Position = 0;
+        await (MomentGap.Of(origin, until) switch
+        {
+            null => Task.CompletedTask,
+            { IsSuspicious: true } gap when !isConfirmed =>
+                run.Terminal.ConfirmAsync(cluster.Name, $"{gap} It lacks any writes in between. Restore it?"),
+            var gap => run.Terminal.WriteMessageAsync(gap.ToString()),
+        });
+    }
+
     /// <summary>Writes the backup's keys.</summary>
     internal async Task<RestoreOutcome> WriteAsync(bool isDryRun)
     {
@@ -64,7 +88,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     {
         if (!isDryRun && !isConfirmed)
         {
-            await ConfirmAsync(await WriteAsync(isDryRun: true), [filter.Prefix]);
+            await ConfirmAsync(await WriteAsync(isDryRun: true), filter.Prefixes);
             input.Position = 0;
         }
 
@@ -118,6 +142,11 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
                 _ => "Nothing was written.",
             };
             throw new ToolException($"{invalid.Message} {outcome}");
+        }
+        catch (OwnClusterException own)
+        {
+            throw new ToolException(
+                $"--since has changed nothing in {cluster.Name}. {own.Message} Select the standby with --address.", ExitCodes.BadArguments);
         }
         catch (MixedStateException mixed)
         {

@@ -34,6 +34,11 @@ internal static class VerifyCommand
             var reader = new BackupFileReader(source.Content);
             var damage = await KeyProgress.ShowAsync(
                 run.Terminal, "Verifying", progress => FindDamageAsync(reader, progress, run.Stopping), run.Stopping);
+            if (MomentGap.Of(reader.Origin!, run.ValueOf(until)) is { } gap)
+            {
+                await run.Terminal.WriteMessageAsync(gap.ToString());
+            }
+
             await PrintAsync(run, source, reader, damage ?? source.Damage);
             var isAccepted = source.Damage is null && reader.Info switch
             {

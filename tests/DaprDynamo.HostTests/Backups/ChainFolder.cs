@@ -15,6 +15,9 @@ internal sealed class ChainFolder(string folder, string prefix = "")
 {
     private static readonly DateTimeOffset Start = new(DateTime.UtcNow.Date.AddDays(-2));
 
+    /// <summary>The interval that the increments record.</summary>
+    internal TimeSpan? Interval { get; init; }
+
     internal static string TimeOf(double minutes) => MomentText.Of(Start.AddMinutes(minutes));
 
     /// <summary>Adds a full backup that began a minute before its moment.</summary>
@@ -39,6 +42,7 @@ internal sealed class ChainFolder(string folder, string prefix = "")
             ConsistentAt = name.Moment,
             Position = "position",
             Predecessor = previous.Info.Checksum,
+            Interval = Interval,
         };
         using var store = new FolderStore(folder);
         var increment = await new BackupArchive(store, static _ => Task.CompletedTask).AddIncrementAsync(name, origin, changes, default);

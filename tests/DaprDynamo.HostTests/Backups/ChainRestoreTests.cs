@@ -32,7 +32,7 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
         await Folder.AppendAsync(first, 11.5, Key("a", 11.5));
         await Folder.AppendAsync(await Folder.AppendAsync(first, 12, Key("a", 12)), 21, Key("a", 21));
         await Folder.AddFullAsync(20, [Key("a", 20)]);
-        string[] option = until is { } minutes ? ["--until", ChainFolder.TimeOf(minutes)] : [];
+        string[] option = until is { } minutes ? ["--until", ChainFolder.TimeOf(minutes), "--yes"] : [];
 
         var result = (await RestoreAsync(["--json", .. option])).ShouldSucceed();
 
@@ -191,7 +191,7 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
         await AssertStateAsync(Key("a", 10));
         (await _tool.RunAsync("restore", last.Path, "--overwrite")).ShouldSucceed();
         await AssertStateAsync(Key("a", 11));
-        (await RestoreAsync("--until", ChainFolder.TimeOf(15))).ShouldSucceed();
+        (await RestoreAsync("--until", ChainFolder.TimeOf(15), "--yes")).ShouldSucceed();
     }
 
     [Theory]
