@@ -21,6 +21,9 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     private readonly SortedDictionary<string, Entry> _buffer = new(KeyOrder.Instance);
     private long _bufferSizeBytes;
 
+    /// <summary>Whether changes are added from the newest to the oldest, so that the first of each key counts.</summary>
+    internal bool IsNewestFirst { get; init; }
+
     /// <summary>The size of the files.</summary>
     internal long SizeBytes => _scan.SizeBytes + _changeRuns.Sum(static run => run.SizeBytes);
 
@@ -38,6 +41,11 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     /// <param name="entry">Replaces the key's scanned entry and its earlier changes. It has no values if the key was deleted.</param>
     internal void AddChange(Entry entry)
     {
+        if (IsNewestFirst && _buffer.ContainsKey(entry.Key))
+        {
+            return;
+        }
+
         _bufferSizeBytes += SizeOf(entry) - (_buffer.GetValueOrDefault(entry.Key) is { } earlier ? SizeOf(earlier) : 0);
         _buffer[entry.Key] = entry;
         if (_bufferSizeBytes > maxBufferSizeBytes)
@@ -50,7 +58,8 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     internal IEnumerable<Entry> ReadScan() => _scan.Read();
 
     /// <summary>Reads the last change of each key.</summary>
-    internal IEnumerable<Entry> ReadChanges() => _changeRuns.Select(static run => run.Read()).Append(_buffer.Values).Aggregate(Overlay);
+    internal IEnumerable<Entry> ReadChanges() => _changeRuns.Select(static run => run.Read()).Append(_buffer.Values)
+        .Aggregate((first, second) => IsNewestFirst ? Overlay(second, first) : Overlay(first, second));
 
     /// <summary>Reads the scan with all changes, and without the values that have expired by a moment.</summary>
     internal IEnumerable<Entry> ReadStateAt(DateTimeOffset moment) =>

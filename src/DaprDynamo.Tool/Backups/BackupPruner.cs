@@ -85,7 +85,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     {
         try
         {
-            return await store.ListAsync(cancellationToken);
+            return await store.ListAsync(prefix: "", cancellationToken);
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {

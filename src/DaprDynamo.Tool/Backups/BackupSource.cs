@@ -24,6 +24,7 @@ internal sealed record MomentOptions
 internal sealed class BackupSource(Terminal terminal, string path, MomentOptions options) : IAsyncDisposable
 {
     private IBackupStore? _store;
+    private List<StoredFile> _files = [];
 
     /// <summary>The path or URL of the backup itself, or of a chain's last file.</summary>
     internal string Location { get; private set; } = path;
@@ -108,6 +109,7 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
                 ? new FolderStore(Path.GetDirectoryName(Path.GetFullPath(Location))!)
                 : new S3Store(url with { Key = url.Key[..^increment.ToString().Length] }, settings);
             RejectOption("--until", options.Until);
+            _files = await _store.ListAsync(prefix: "", cancellationToken);
             return await OpenAsync(new(increment.Full, increment), isChosen: true, cancellationToken);
         }
 
@@ -115,17 +117,28 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
         {
             var s3 = new S3Store(url, settings);
             _store = s3;
-            var named = url.IsFolder ? null : await s3.OpenIfExistsAsync(url, cancellationToken);
-            if (named is null)
+
+            // List before anything else, because rights to 'shop/*' do not cover the object 'shop'.
+            var isObject = url.Key.EndsWith(BackupName.Extension, StringComparison.Ordinal);
+            _files = isObject ? [] : await s3.ListAsync(prefix: "", cancellationToken);
+            if (url.IsFolder || _files.Count > 0)
             {
                 return await SelectAsync(cancellationToken);
             }
 
-            Content = named;
+            try
+            {
+                Content = await s3.OpenAsync(url, cancellationToken);
+            }
+            catch (FileNotFoundException)
+            {
+                throw new ToolException($"'{Location}' is no backup, and holds none.", ExitCodes.BadArguments);
+            }
         }
         else if (Location != DataFiles.StandardStream && Directory.Exists(Location))
         {
             _store = new FolderStore(Location);
+            _files = await _store.ListAsync(prefix: "", cancellationToken);
             return await SelectAsync(cancellationToken);
         }
         else
@@ -140,11 +153,11 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
 
     private async Task<Stream> SelectAsync(CancellationToken cancellationToken)
     {
-        var selector = new MomentSelector(_store!, Location, await _store!.ListAsync(cancellationToken), terminal.WriteMessageAsync);
+        var selector = new MomentSelector(_store!, Location, _files, terminal.WriteMessageAsync);
         var point = await selector.SelectAsync(options.Until, cancellationToken);
         if (options.Until is not null)
         {
-            await terminal.WriteMessageAsync($"Using the last moment up to that time, {_store.LocationOf(point.FileName)}.");
+            await terminal.WriteMessageAsync($"Using the last moment up to that time, {_store!.LocationOf(point.FileName)}.");
         }
 
         return await OpenAsync(point, isChosen: options.Until is not null, cancellationToken);
@@ -158,14 +171,14 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
             try
             {
                 Location = _store!.LocationOf(point.FileName);
-                var merged = await reader.MergeAsync(point.Increment, options.Since, cancellationToken);
+                var merged = await reader.MergeAsync(_files, point.Increment, options.Since, cancellationToken);
                 Moments = merged.Moments;
                 HasShrunk = merged.HasShrunk && !isChosen;
                 return merged.Content;
             }
             catch (BrokenChainException broken)
             {
-                point = await FindEarlierPointAsync(point, broken, cancellationToken);
+                point = FindEarlierPoint(point, broken);
                 Damage = broken.Message;
             }
         }
@@ -174,18 +187,16 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
         return await _store.OpenAsync(point.FileName, cancellationToken);
     }
 
-    private async Task<RestorePoint> FindEarlierPointAsync(
-        RestorePoint point, BrokenChainException broken, CancellationToken cancellationToken)
+    private RestorePoint FindEarlierPoint(RestorePoint point, BrokenChainException broken)
     {
-        var files = await _store!.ListAsync(cancellationToken);
-        var hasEarlier = point.Increment is not null && files.Exists(file => file.Name == point.Full.ToString());
+        var hasEarlier = point.Increment is not null && _files.Exists(file => file.Name == point.Full.ToString());
         if (!options.Salvages || !hasEarlier)
         {
             var advice = hasEarlier && options.Since is null ? " Add --salvage to restore what is intact before that point." : "";
             throw new ToolException(options.Salvages ? broken.Message : $"{broken.Message} Nothing was written.{advice}");
         }
 
-        var earlier = IncrementName.FindAll(files).Find(each => each.Full == point.Full && each.Moment < broken.Increment?.Moment);
+        var earlier = IncrementName.FindAll(_files).Find(each => each.Full == point.Full && each.Moment < broken.Increment?.Moment);
         return point with { Increment = earlier };
     }
 }

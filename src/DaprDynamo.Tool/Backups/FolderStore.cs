@@ -16,8 +16,11 @@ internal sealed class FolderStore(string folder) : IBackupStore
     public Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) =>
         Task.FromResult<Stream>(File.OpenRead(LocationOf(name)));
 
-    public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) =>
-        Task.FromResult<List<StoredFile>>([.. ListAll().Where(static file => !IsPartial(file)).Select(Describe).OfType<StoredFile>()]);
+    public Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken) => Task.FromResult<List<StoredFile>>(
+    [
+        .. ListAll().Where(file => !IsPartial(file) && file.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(Describe).OfType<StoredFile>(),
+    ]);
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken)
     {

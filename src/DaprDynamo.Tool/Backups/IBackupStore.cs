@@ -21,11 +21,12 @@ internal interface IBackupStore : IDisposable
 
     Task<IPendingFile> CreateAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Opens a file as a stream that can seek.</summary>
+    /// <summary>Opens a file for one reading from its start.</summary>
+    /// <exception cref="FileNotFoundException">There is no such file.</exception>
     Task<Stream> OpenAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Returns all committed files, whether or not they are backups. Subfolders are not searched.</summary>
-    Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken);
+    /// <summary>Returns the committed files whose names have a prefix, backups or not. Subfolders are not searched.</summary>
+    Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken);
 
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 

@@ -1,64 +1,78 @@
+using System.Globalization;
+using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 
 namespace DaprDynamo.Tool.Backups;
 
 /// <summary>
-/// Reads an object in ranges. A restore can thus verify it first and then read it again, without a temporary file, and without a response
-/// that stays open for as long as a slow cluster takes.
+/// Reads an object once, in ranges, so that a broken connection costs only one of them. The first range also gives the object's size, so a
+/// small object needs one request.
 /// </summary>
-/// <param name="s3">The client, which the caller disposes of.</param>
-/// <param name="url">The object.</param>
-/// <param name="length">The object's size, in bytes.</param>
-/// <param name="etag">The object's ETag. A request fails if the object has been replaced.</param>
-internal sealed class S3Download(IAmazonS3 s3, S3Url url, long length, string etag) : Stream
+internal sealed class S3Download : Stream
 {
     private const int RangeSizeBytes = 4 * 1024 * 1024;
 
     // The SDK retries a request, but not a body that breaks off.
     private const int MaxAttemptsPerBody = 3;
 
-    private readonly byte[] _buffer = new byte[Math.Min(RangeSizeBytes, length)];
-    private long _rangeStart;
-    private int _rangeLength;
+    private readonly IAmazonS3 _s3;
+    private readonly S3Url _url;
+    private byte[] _buffer = [];
+    private ReadOnlyMemory<byte> _unread;
+    private long _fetchedSizeBytes;
+    private long _sizeBytes;
+
+    // A request fails if the object has been replaced since the first.
+    private string? _etag;
+
+    private S3Download(IAmazonS3 s3, S3Url url) => (_s3, _url) = (s3, url);
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => true;
+    public override bool CanSeek => false;
 
     public override bool CanWrite => false;
 
-    public override long Length => length;
+    public override long Length => throw new NotSupportedException();
 
-    public override long Position { get; set; }
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>Fetches the first range.</summary>
+    /// <param name="s3">The client, which the caller disposes of.</param>
+    /// <exception cref="FileNotFoundException">There is no such object.</exception>
+    internal static async Task<Stream> OpenAsync(IAmazonS3 s3, S3Url url, CancellationToken cancellationToken)
+    {
+        var download = new S3Download(s3, url);
+        try
+        {
+            download._unread = await S3Request.SendAsync(download.FetchRangeAsync, cancellationToken);
+        }
+        catch (IOException failure) when (failure.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound })
+        {
+            throw new FileNotFoundException(failure.Message, failure);
+        }
+        catch (IOException failure) when (
+            failure.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.RequestedRangeNotSatisfiable })
+        {
+            // The object is empty.
+        }
+
+        return download;
+    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (Position >= length)
+        if (_unread.IsEmpty && _fetchedSizeBytes < _sizeBytes)
         {
-            return 0;
+            _unread = await S3Request.SendAsync(FetchRangeAsync, cancellationToken);
         }
 
-        if (Position < _rangeStart || Position >= _rangeStart + _rangeLength)
-        {
-            _rangeStart = Position;
-            _rangeLength = 0;
-            _rangeLength = await S3Request.SendAsync(FetchRangeAsync, cancellationToken);
-        }
-
-        var offset = (int)(Position - _rangeStart);
-        var sizeBytes = Math.Min(buffer.Length, _rangeLength - offset);
-        _buffer.AsMemory(offset, sizeBytes).CopyTo(buffer);
-        Position += sizeBytes;
+        var sizeBytes = Math.Min(buffer.Length, _unread.Length);
+        _unread[..sizeBytes].CopyTo(buffer);
+        _unread = _unread[sizeBytes..];
         return sizeBytes;
     }
-
-    public override long Seek(long offset, SeekOrigin origin) => Position = origin switch
-    {
-        SeekOrigin.Begin => offset,
-        SeekOrigin.Current => Position + offset,
-        _ => length + offset,
-    };
 
     public override void Flush()
     {
@@ -66,28 +80,40 @@ internal sealed class S3Download(IAmazonS3 s3, S3Url url, long length, string et
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
     public override void SetLength(long value) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <returns>The number of bytes in the buffer.</returns>
-    private async Task<int> FetchRangeAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the object's size from a header such as <c>bytes 0-99/100</c>. A small object may come whole, without one.</summary>
+    private static long SizeOf(GetObjectResponse response) => response.ContentRange?.Split('/')[^1] switch
     {
-        var sizeBytes = (int)Math.Min(_buffer.Length, length - _rangeStart);
+        null or "" when response.ContentLength is >= 0 and <= RangeSizeBytes => response.ContentLength,
+        var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var sizeBytes) => sizeBytes,
+        _ => throw new IOException("The server does not support requests for ranges."),
+    };
+
+    private async Task<ReadOnlyMemory<byte>> FetchRangeAsync(CancellationToken cancellationToken)
+    {
         var request = new GetObjectRequest
         {
-            BucketName = url.Bucket,
-            Key = url.Key,
-            EtagToMatch = etag,
-            ByteRange = new ByteRange(_rangeStart, _rangeStart + sizeBytes - 1),
+            BucketName = _url.Bucket,
+            Key = _url.Key,
+            EtagToMatch = _etag,
+            ByteRange = new ByteRange(_fetchedSizeBytes, _fetchedSizeBytes + RangeSizeBytes - 1),
         };
         for (var attempt = 1; ; attempt++)
         {
-            using var response = await s3.GetObjectAsync(request, cancellationToken);
+            using var response = await _s3.GetObjectAsync(request, cancellationToken);
+            (_etag, _sizeBytes) = (response.ETag, SizeOf(response));
+            var sizeBytes = (int)Math.Min(RangeSizeBytes, _sizeBytes - _fetchedSizeBytes);
+            _buffer = _buffer.Length >= sizeBytes ? _buffer : new byte[sizeBytes];
             try
             {
                 await response.ResponseStream.ReadExactlyAsync(_buffer.AsMemory(0, sizeBytes), cancellationToken);
-                return sizeBytes;
+                _fetchedSizeBytes += sizeBytes;
+                return _buffer.AsMemory(0, sizeBytes);
             }
             catch (IOException) when (attempt < MaxAttemptsPerBody)
             {

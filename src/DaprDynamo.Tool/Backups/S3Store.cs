@@ -1,4 +1,3 @@
-using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using DaprDynamo.Backup.Files;
@@ -27,22 +26,21 @@ internal sealed class S3Store(S3Url folder, S3Settings settings) : IBackupStore
         return new S3Upload(_s3, folder.Append(name), started.UploadId, cancellationToken);
     }
 
-    public async Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) =>
-        await OpenIfExistsAsync(folder.Append(name), cancellationToken) ?? throw new FileNotFoundException();
+    public Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) => OpenAsync(folder.Append(name), cancellationToken);
 
-    public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) => S3Request.SendAsync(async token =>
+    public async Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken)
     {
-        var request = new ListObjectsV2Request { BucketName = folder.Bucket, Prefix = _prefix, Delimiter = "/" };
+        var request = new ListObjectsV2Request { BucketName = folder.Bucket, Prefix = _prefix + prefix, Delimiter = "/" };
         var files = new List<StoredFile>();
         do
         {
-            var page = await _s3.ListObjectsV2Async(request, token);
+            var page = await S3Request.SendAsync(token => _s3.ListObjectsV2Async(request, token), cancellationToken);
             files.AddRange((page.S3Objects ?? []).Select(each => new StoredFile(each.Key[_prefix.Length..], each.Size ?? 0)));
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (request.ContinuationToken is not null);
         return files;
-    }, cancellationToken);
+    }
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
         S3Request.SendAsync(token => _s3.DeleteObjectAsync(folder.Bucket, _prefix + name, token), cancellationToken);
@@ -61,17 +59,6 @@ internal sealed class S3Store(S3Url folder, S3Settings settings) : IBackupStore
 
     public void Dispose() => _s3.Dispose();
 
-    /// <returns>Null if there is no such object.</returns>
-    internal async Task<Stream?> OpenIfExistsAsync(S3Url url, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var found = await S3Request.SendAsync(token => _s3.GetObjectMetadataAsync(url.Bucket, url.Key, token), cancellationToken);
-            return new S3Download(_s3, url, found.ContentLength, found.ETag);
-        }
-        catch (IOException failure) when (failure.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound })
-        {
-            return null;
-        }
-    }
+    /// <summary>Opens any object, also outside the prefix.</summary>
+    internal Task<Stream> OpenAsync(S3Url url, CancellationToken cancellationToken) => S3Download.OpenAsync(_s3, url, cancellationToken);
 }

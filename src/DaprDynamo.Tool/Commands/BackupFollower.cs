@@ -99,7 +99,7 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
             _hasSaved = true;
             if (increment is not null)
             {
-                _chain.CheckUpTo(increment);
+                _chain.CheckUpTo(files, increment);
             }
         }
         catch (BrokenChainException broken)
@@ -274,7 +274,7 @@ internal sealed class BackupFollower(Invocation run, ClusterClients cluster, IBa
     {
         try
         {
-            return await store.ListAsync(run.Stopping);
+            return await store.ListAsync(prefix: "", run.Stopping);
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {

@@ -51,7 +51,8 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, TimeSpa
     }
 
     /// <summary>Reads the earlier files in the background, which may take longer than the logs last. It ends a broken chain.</summary>
-    internal void CheckUpTo(IncrementName last) => _check = Task.Run(() => CheckAsync(reader => reader.VerifyAllAsync(last, _end.Token)));
+    internal void CheckUpTo(List<StoredFile> files, IncrementName last) =>
+        _check = Task.Run(() => CheckAsync(reader => reader.VerifyAllAsync(files, last, _end.Token)));
 
     /// <summary>Limits the time for the last increment.</summary>
     internal void EndAfter(TimeSpan timeout) => _end.CancelAfter(timeout);
@@ -85,7 +86,13 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, TimeSpa
     public async Task ReportSavedAsync(TimeSpan age, CancellationToken cancellationToken)
     {
         // Cleanup jobs and lifecycle rules delete the oldest file first, so check that one before reporting a usable chain.
-        await CheckAsync(reader => reader.ReadOriginAsync(increment: null, cancellationToken));
+        await CheckAsync(async _ =>
+        {
+            if (await store.ListAsync(full.ToString(), cancellationToken) is [])
+            {
+                throw new BrokenChainException($"'{store.LocationOf(full.ToString())}' is missing.", increment: null);
+            }
+        });
         cancellationToken.ThrowIfCancellationRequested();
         HasWorked = true;
         var failure = _hasOversizedKeys ? null : await reporter.ReportIfCompleteAsync(_last!, age, cancellationToken);
@@ -116,7 +123,7 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, TimeSpa
             _damage = broken.Message;
             await _end.CancelAsync();
         }
-        catch (ToolException unreadable)
+        catch (Exception unreadable) when (unreadable is ToolException or IOException)
         {
             await log.WarnAsync($"the chain could not be verified. {unreadable.Message}");
         }

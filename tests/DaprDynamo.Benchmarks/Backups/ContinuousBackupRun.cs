@@ -120,19 +120,19 @@ internal sealed class ContinuousBackupRun(int keyCount, int valueSizeBytes, Time
     private async Task MeasureLossAsync(NodeCluster cluster, DaprDynamoClient client, FolderStore store, string folder)
     {
         await using var follower = await StartFollowerAsync(cluster, client, folder);
-        var lastMoment = IncrementName.FindAll(await store.ListAsync(default))[0].Moment;
+        var lastMoment = IncrementName.FindAll(await store.ListAsync(prefix: "", default))[0].Moment;
         await TransferAsync(client, lastMoment + Interval - DateTimeOffset.UtcNow - TimeSpan.FromSeconds(1));
         var killedAt = DateTimeOffset.UtcNow;
         await Task.WhenAll(cluster.Nodes.Select(static node => node.KillAsync()));
 
-        var moments = IncrementName.FindAll(await store.ListAsync(default)).ConvertAll(static increment => increment.Moment);
+        var moments = IncrementName.FindAll(await store.ListAsync(prefix: "", default)).ConvertAll(static increment => increment.Moment);
         Console.WriteLine(Invariant($"loss: the last moment is {(killedAt - moments[0]).TotalSeconds:0.0} s old"));
     }
 
     private async Task MeasureRestoreOfDayAsync(FolderStore store, string folder)
     {
         BackupRun.Announce("generating the increments of a day");
-        var name = IncrementName.FindAll(await store.ListAsync(default))[0];
+        var name = IncrementName.FindAll(await store.ListAsync(prefix: "", default))[0];
         var last = await new ChainReader(store, name.Full).VerifyAsync(name, default);
         for (var count = 0; count < IncrementsPerDay; count++)
         {

@@ -275,7 +275,8 @@ public sealed class BackupArchiveTests : IDisposable
             return await folder.OpenAsync(name, cancellationToken);
         }
 
-        public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) => folder.ListAsync(cancellationToken);
+        public Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+            folder.ListAsync(prefix, cancellationToken);
 
         public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
             locked.Contains(name) ? throw new IOException("The object is locked.") : folder.DeleteAsync(name, cancellationToken);

@@ -206,7 +206,7 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
         using var store = new FolderStore(_tool.Folder);
         var pruner = new BackupPruner(store, static _ => Task.CompletedTask) { MinAge = TimeSpan.FromDays(minAgeDays) };
 
-        await pruner.PruneAsync(StoredBackup.FindAll(await store.ListAsync(default))[0].Summary!, keep: 1, default);
+        await pruner.PruneAsync(StoredBackup.FindAll(await store.ListAsync(prefix: "", default))[0].Summary!, keep: 1, default);
 
         Assert.Equal(remainingCount, Directory.GetFiles(_tool.Folder, "2*").Length);
         (await _tool.RunAsync("verify", _tool.Folder)).ShouldSucceed();

@@ -67,7 +67,7 @@ public sealed class ReleasedFolderOfBackupsTests
         using var folder = new TempFolder();
         folder.Unpack(Release.Of(version).PathOfFixture("backups.tar.gz"));
         using var store = new FolderStore(folder.Path);
-        var old = StoredBackup.FindAll(await store.ListAsync(CancellationToken.None))[0];
+        var old = StoredBackup.FindAll(await store.ListAsync(prefix: "", CancellationToken.None))[0];
         var backup = new BackupInfo(old.Name.StartedAt.AddDays(1), "", KeyCount: 29, []);
         var added = BackupSummary.Of(old.Name with { StartedAt = backup.StartedAt.UtcDateTime }, backup, old.SizeBytes);
         var pruner = new BackupPruner(store, _ => Task.CompletedTask);

@@ -17,25 +17,25 @@ public sealed class ChangeFollowerTests : IDisposable
     private readonly EntrySpool _spool = new(static () => new MemoryStream());
     private readonly List<bool> _mayPause = [];
 
-    [Fact]
-    public void Spool_equals_a_dictionary_and_keeps_few_files_open()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Spool_equals_a_dictionary_and_keeps_few_files_open(bool isNewestFirst)
     {
         var random = new Random(TestSeed.Value);
         string[] letters = ["a", "b", "\uFFFD", "😀"];
         for (var run = 0; run < 20; run++)
         {
             var files = new List<MemoryStream>();
-            using var spool = new EntrySpool(CreateFile, maxBufferSizeBytes: random.Next(3000));
+            using var spool = new EntrySpool(CreateFile, maxBufferSizeBytes: random.Next(3000)) { IsNewestFirst = isNewestFirst };
             var model = new SortedDictionary<string, Entry>(KeyOrder.Instance);
             Next(count: 100).Where(static entry => entry.Values.Count > 0).ToList().ForEach(entry => model[entry.Key] = entry);
             List<string> scanned = [.. model.Values.Select(TextOf)];
             spool.AddScanned(model.Values);
             spool.CompleteScan();
-            foreach (var change in Next(count: 400))
-            {
-                spool.AddChange(change);
-                model[change.Key] = change;
-            }
+            var changes = Next(count: 400).ToList();
+            changes.ForEach(change => model[change.Key] = change);
+            (isNewestFirst ? changes.AsEnumerable().Reverse().ToList() : changes).ForEach(spool.AddChange);
 
             var live = model.Values.Select(static entry => EntryOf(entry.Key, [.. entry.Values.Where(v => v.ExpiresAt != Tomorrow)]));
             Assert.Equal(live.Where(static entry => entry.Values.Count > 0).Select(TextOf), spool.ReadStateAt(Tomorrow).Select(TextOf));

@@ -46,7 +46,7 @@ public sealed class ContinuousBackupTests(SeaweedServer s3, ITestOutputHelper ou
                 }
 
                 await WaitForIncrementAsync();
-                Assert.Single(StoredBackup.FindAll(await store.ListAsync(default)));
+                Assert.Single(StoredBackup.FindAll(await store.ListAsync(prefix: "", default)));
                 await cluster.Nodes[2].KillAsync();
                 cluster.Nodes[2].Start();
                 await Poll.UntilAsync(async () => (await ListIncrementsAsync()).DistinctBy(each => each.Full).Count() == 2, Explain);
@@ -70,7 +70,7 @@ public sealed class ContinuousBackupTests(SeaweedServer s3, ITestOutputHelper ou
 
         string Explain() => tool!.Output.ToString();
 
-        async Task<List<IncrementName>> ListIncrementsAsync() => IncrementName.FindAll(await store.ListAsync(default));
+        async Task<List<IncrementName>> ListIncrementsAsync() => IncrementName.FindAll(await store.ListAsync(prefix: "", default));
 
         async Task WaitForIncrementAsync()
         {

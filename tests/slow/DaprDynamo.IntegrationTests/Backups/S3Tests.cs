@@ -52,9 +52,10 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
     }
 
     [Theory]
+    [InlineData(1)]
     [InlineData(S3Upload.PartSizeBytes)]
     [InlineData(S3Upload.PartSizeBytes + 1)]
-    public async Task Object_appears_only_when_committed_and_can_be_read_twice(int sizeBytes)
+    public async Task Object_appears_only_when_committed_and_is_read_whole(int sizeBytes)
     {
         using var store = await CreateStoreAsync();
         var content = new byte[sizeBytes];
@@ -62,18 +63,14 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
 
         await using var upload = await store.CreateAsync("a b+ü", CancellationToken.None);
         await upload.Stream.WriteAsync(content);
-        Assert.Empty(await store.ListAsync(CancellationToken.None));
+        Assert.Empty(await store.ListAsync(prefix: "", CancellationToken.None));
         await upload.CommitAsync();
 
-        Assert.Equal([new("a b+ü", sizeBytes)], await store.ListAsync(CancellationToken.None));
+        Assert.Equal([new("a b+ü", sizeBytes)], await store.ListAsync(prefix: "", CancellationToken.None));
         await using var download = await store.OpenAsync("a b+ü", CancellationToken.None);
-        foreach (var _ in Enumerable.Range(0, 2))
-        {
-            var read = new byte[sizeBytes + 1];
-            download.Position = 0;
-            var length = await download.ReadAtLeastAsync(read, read.Length, throwOnEndOfStream: false);
-            Assert.True(content.AsSpan().SequenceEqual(read.AsSpan(0, length)));
-        }
+        using var read = new MemoryStream();
+        await download.CopyToAsync(read);
+        Assert.True(content.AsSpan().SequenceEqual(read.ToArray()));
     }
 
     [Fact]

@@ -90,7 +90,7 @@ internal sealed class ChainScenario(ChainStep step) : FaultScenario
             warnings.Add(warning);
             return Task.CompletedTask;
         });
-        if (StoredBackup.FindAll(await store.ListAsync(default)) is [{ Summary: { } added }, ..])
+        if (StoredBackup.FindAll(await store.ListAsync(prefix: "", default)) is [{ Summary: { } added }, ..])
         {
             await pruner.PruneAsync(added, keep: 1, default);
         }
