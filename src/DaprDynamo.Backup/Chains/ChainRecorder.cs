@@ -10,18 +10,21 @@ internal sealed record ChainSource(BackupRoundSender Send, Func<CancellationToke
 /// <summary>
 /// Continues a consistent backup with increments, for the tool and for the simulator. It reads the change logs every few seconds, because
 /// they are bounded. Once per interval, it has <see cref="ChangeFollower"/> prove a moment, and saves the changes while it continues to
-/// read. The changes of a failed save become part of the next one. Moments increase along a chain, so each names one of its files.
+/// read. A failed save may have been stored, so it is repeated unchanged before any later one, which would otherwise fork the chain.
+/// Moments increase along a chain, so each names one of its files.
 /// </summary>
 /// <param name="options">The clock, the time for the last increment, and the receiver of obstacles.</param>
 internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, TransferOptions options)
 {
-    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
+    private const int RepeatsPerInterval = 6;
 
     // An attempt ends at its first obstacle. The next round repeats it.
     private readonly TransferOptions _attemptOptions = options with { RetryTimeout = TimeSpan.Zero };
 
     private EntrySpool _changes = null!;
-    private (EntrySpool Changes, Task<string?> Failure)? _save;
+    private Save? _unconfirmed;
+    private Task<string?>? _saving;
+    private long _failedAt;
     private string _position = "";
     private DateTimeOffset _moment;
     private long? _savedAt;
@@ -34,7 +37,12 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
     /// <summary>The compressed size of the unsaved changes at which the chain ends.</summary>
     internal long MaxUnsavedSizeBytes { get; init; } = 1L << 30;
 
-    private TimeSpan TimeUntilDue => _savedAt is { } savedAt ? Interval - options.Time.GetElapsedTime(savedAt) : TimeSpan.Zero;
+    private TimeSpan TimeUntilDue => (_unconfirmed, _saving, _savedAt) switch
+    {
+        (not null, null, _) => (Interval / RepeatsPerInterval) - options.Time.GetElapsedTime(_failedAt),
+        (_, _, { } savedAt) => Interval - options.Time.GetElapsedTime(savedAt),
+        _ => TimeSpan.Zero,
+    };
 
     /// <summary>Follows the logs from the chain's last moment.</summary>
     /// <param name="stopping">Requests a last increment.</param>
@@ -52,7 +60,7 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
             {
                 await RunRoundAsync(cancellationToken);
                 var delay = TimeUntilDue is { Ticks: > 0 } time && time < RoundInterval ? time : RoundInterval;
-                await Task.Delay(delay, options.Time, wakeUp.Token).ConfigureAwait(Quietly);
+                await Task.Delay(delay, options.Time, wakeUp.Token).QuietlyAsync();
                 cancellationToken.ThrowIfCancellationRequested();
             }
 
@@ -64,20 +72,20 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
         }
         finally
         {
-            await ((Task?)_save?.Failure ?? Task.CompletedTask).ConfigureAwait(Quietly);
-            _save?.Changes.Dispose();
+            await (_saving?.QuietlyAsync() ?? Task.CompletedTask);
+            _unconfirmed?.Changes.Dispose();
             _changes?.Dispose();
         }
     }
 
     private async Task RunRoundAsync(CancellationToken cancellationToken)
     {
-        var failure = _save is { Failure.IsCompleted: true } ? await EndSaveAsync() : null;
-        var isDue = _save is null && chain.IsReady && TimeUntilDue <= TimeSpan.Zero;
+        var failure = _saving is { IsCompleted: true } ? await EndSaveAsync() : null;
+        var isDue = _saving is null && chain.IsReady && TimeUntilDue <= TimeSpan.Zero;
         var obstacle = isDue
             ? await BeginSaveAsync(isLast: false, cancellationToken)
             : await FollowAsync(follower => follower.CatchUpAsync(upTo: "", cancellationToken));
-        if (_changes.SizeBytes > MaxUnsavedSizeBytes)
+        if (_changes.SizeBytes + (_unconfirmed?.Changes.SizeBytes ?? 0) > MaxUnsavedSizeBytes)
         {
             _endReason ??= "Too many changes have waited to be saved.";
         }
@@ -99,21 +107,30 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
         var retries = new RetryWindow(options);
         while (true)
         {
+            var isRepeat = _unconfirmed is not null;
             var failure = await BeginSaveAsync(isLast: true, cancellationToken) ?? await EndSaveAsync();
-            if (failure is null || _endReason is not null || retries.IsClosed)
+            if (failure is null ? !isRepeat : _endReason is not null || retries.IsClosed)
             {
                 return failure;
             }
 
-            await retries.WaitAsync(failure, cancellationToken);
+            await (failure is null ? Task.CompletedTask : retries.WaitAsync(failure, cancellationToken));
         }
     }
 
-    /// <summary>Proves a moment, and starts to save its changes.</summary>
+    /// <summary>Proves a moment, and starts to save its changes. After a failed save, it starts that one again instead.</summary>
     /// <param name="isLast">Whether to pause even if no key seems to have changed, because only that finds writes in flight.</param>
     /// <returns>Why there is no moment; null if the save has begun.</returns>
     private async Task<string?> BeginSaveAsync(bool isLast, CancellationToken cancellationToken)
     {
+        if (_unconfirmed is not null)
+        {
+            // The obstacle of this round is none for the repetition. The next round reports it.
+            _saving = SaveAsync(_unconfirmed, cancellationToken);
+            await FollowAsync(follower => follower.CatchUpAsync(upTo: "", cancellationToken));
+            return null;
+        }
+
         var startedAt = options.Time.GetTimestamp();
         var gap = await source.FindGap(cancellationToken);
         var obstacle = await FollowAsync(follower => follower.CatchUpAsync(upTo: "", cancellationToken)) ?? gap;
@@ -127,47 +144,44 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
             return obstacle;
         }
 
-        var changes = _changes;
+        _unconfirmed = new(_changes, _changes.HasChanges ? new(_moment, _position, _changes.ReadChanges()) : null, startedAt);
         _changes = source.CreateSpool();
         _savedAt = startedAt;
-        _save = (changes, SaveAsync(changes.HasChanges ? new(_moment, _position, changes.ReadChanges()) : null));
+        _saving = SaveAsync(_unconfirmed, cancellationToken);
         return null;
+    }
 
-        async Task<string?> SaveAsync(Increment? increment)
+    private async Task<string?> SaveAsync(Save save, CancellationToken cancellationToken)
+    {
+        var failure = save.Increment is null ? null : await chain.TryAppendAsync(save.Increment, cancellationToken);
+        if (failure is null)
         {
-            var failure = increment is null ? null : await chain.TryAppendAsync(increment, cancellationToken);
-            if (failure is null)
-            {
-                await chain.ReportSavedAsync(options.Time.GetElapsedTime(startedAt), cancellationToken);
-            }
-
-            return failure;
+            await chain.ReportSavedAsync(options.Time.GetElapsedTime(save.StartedAt), cancellationToken);
         }
+
+        return failure;
     }
 
     /// <summary>Waits for the save in progress, if there is one.</summary>
     /// <returns>Why it has failed; null if it has not.</returns>
     private async Task<string?> EndSaveAsync()
     {
-        if (_save is not var (changes, saving))
+        if (_saving is null)
         {
             return null;
         }
 
-        var failure = await saving;
+        var failure = await _saving;
+        _saving = null;
         if (failure is not null)
         {
-            foreach (var later in _changes.ReadChanges())
-            {
-                changes.AddChange(later);
-            }
-
-            (changes, _changes) = (_changes, changes);
+            _failedAt = options.Time.GetTimestamp();
+            return failure;
         }
 
-        changes.Dispose();
-        _save = null;
-        return failure;
+        _unconfirmed!.Changes.Dispose();
+        _unconfirmed = null;
+        return null;
     }
 
     private async Task<string?> ProveMomentAsync(ChangeFollower follower, CancellationToken cancellationToken)
@@ -196,4 +210,8 @@ internal sealed class ChainRecorder(ChainSource source, IChainWriter chain, Tran
         _endReason ??= follower.IsPositionLost ? obstacle : null;
         return obstacle;
     }
+
+    /// <param name="Increment">Null if nothing has changed, so that the chain is only reported as current.</param>
+    /// <param name="StartedAt">The timestamp from before the moment's proof.</param>
+    private sealed record Save(EntrySpool Changes, Increment? Increment, long StartedAt);
 }

@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Archives;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
@@ -53,9 +55,9 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
         catch (Exception failure)
         {
             await source.DisposeAsync();
-            if (DataFiles.IsStorageFailure(failure))
+            if (StorageFailure.Is(failure))
             {
-                throw new ToolException($"Cannot read '{source.Location}'. {DataFiles.Explain(failure)}");
+                throw new ToolException($"Cannot read '{source.Location}'. {StorageFailure.Explain(failure)}");
             }
 
             throw;
@@ -80,9 +82,9 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
             await original.CopyToAsync(Content, cancellationToken).WaitAsync(cancellationToken);
             Content.Position = 0;
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw new ToolException($"Cannot copy '{Location}' to {Path.GetTempPath()}. {DataFiles.Explain(failure)}");
+            throw new ToolException($"Cannot copy '{Location}' to {Path.GetTempPath()}. {StorageFailure.Explain(failure)}");
         }
     }
 

@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Tool.Backups;

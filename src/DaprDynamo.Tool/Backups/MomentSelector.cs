@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Backups;
@@ -138,7 +139,8 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
     private async Task CheckNewestAsync(RestorePoint point)
     {
         var newest = store.LocationOf(point.FileName);
-        if (BackupName.IsInFuture(point.Increment?.Moment.UtcDateTime ?? point.Full.StartedAt) && _backups.Count + _increments.Count > 1)
+        var time = point.Increment?.Moment.UtcDateTime ?? point.Full.StartedAt;
+        if (BackupName.IsInFuture(time, TimeProvider.System) && _backups.Count + _increments.Count > 1)
         {
             throw new ToolException(
                 $"'{newest}' is dated in the future, so it may not be the newest backup. {Advice}", ExitCodes.BadArguments);
@@ -155,7 +157,7 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
         }
 
         await report($"Using the newest backup, {newest}.");
-        var index = newestFirst.FindIndex(static each => each.Summary is { Quality: BackupQuality.Consistent });
+        var index = newestFirst.FindIndex(static each => each.Summary is { Quality: >= BackupQuality.Consistent });
         if (point.Increment is null && index > 0)
         {
             var full = newestFirst[index].Name;

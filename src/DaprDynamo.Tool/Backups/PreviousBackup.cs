@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;

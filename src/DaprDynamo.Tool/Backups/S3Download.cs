@@ -13,9 +13,6 @@ internal sealed class S3Download : Stream
 {
     private const int RangeSizeBytes = 4 * 1024 * 1024;
 
-    // The SDK retries a request, but not a body that breaks off.
-    private const int MaxAttemptsPerBody = 3;
-
     private readonly IAmazonS3 _s3;
     private readonly S3Url _url;
     private byte[] _buffer = [];
@@ -46,7 +43,7 @@ internal sealed class S3Download : Stream
         var download = new S3Download(s3, url);
         try
         {
-            download._unread = await S3Request.SendAsync(download.FetchRangeAsync, cancellationToken);
+            download._unread = await download.FetchRangeAsync(cancellationToken);
         }
         catch (IOException failure) when (failure.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound })
         {
@@ -65,7 +62,7 @@ internal sealed class S3Download : Stream
     {
         if (_unread.IsEmpty && _fetchedSizeBytes < _sizeBytes)
         {
-            _unread = await S3Request.SendAsync(FetchRangeAsync, cancellationToken);
+            _unread = await FetchRangeAsync(cancellationToken);
         }
 
         var sizeBytes = Math.Min(buffer.Length, _unread.Length);
@@ -94,6 +91,24 @@ internal sealed class S3Download : Stream
         _ => throw new IOException("The server does not support requests for ranges."),
     };
 
+    /// <summary>Limits the silence instead of the total time, because concurrent downloads share the bandwidth.</summary>
+    private static async Task ReadBodyAsync(Stream body, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            for (var rest = buffer; !rest.IsEmpty;)
+            {
+                silence.CancelAfter(S3Request.SilenceTimeout);
+                rest = rest[await body.ReadAtLeastAsync(rest, minimumBytes: 1, throwOnEndOfStream: true, silence.Token)..];
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new IOException("S3 stopped sending the object.");
+        }
+    }
+
     private async Task<ReadOnlyMemory<byte>> FetchRangeAsync(CancellationToken cancellationToken)
     {
         var request = new GetObjectRequest
@@ -105,19 +120,19 @@ internal sealed class S3Download : Stream
         };
         for (var attempt = 1; ; attempt++)
         {
-            using var response = await _s3.GetObjectAsync(request, cancellationToken);
+            using var response = await S3Request.SendAsync(token => _s3.GetObjectAsync(request, token), cancellationToken);
             (_etag, _sizeBytes) = (response.ETag, SizeOf(response));
             var sizeBytes = (int)Math.Min(RangeSizeBytes, _sizeBytes - _fetchedSizeBytes);
             _buffer = _buffer.Length >= sizeBytes ? _buffer : new byte[sizeBytes];
             try
             {
-                await response.ResponseStream.ReadExactlyAsync(_buffer.AsMemory(0, sizeBytes), cancellationToken);
+                await ReadBodyAsync(response.ResponseStream, _buffer.AsMemory(0, sizeBytes), cancellationToken);
                 _fetchedSizeBytes += sizeBytes;
                 return _buffer.AsMemory(0, sizeBytes);
             }
-            catch (IOException) when (attempt < MaxAttemptsPerBody)
+            catch (IOException) when (attempt < S3Request.MaxAttempts)
             {
-                // Request the range again.
+                // The SDK retries a request, but not a body that breaks off.
             }
         }
     }

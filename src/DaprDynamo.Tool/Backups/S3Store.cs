@@ -1,5 +1,6 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Tool.Backups;

@@ -66,7 +66,9 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
             UploadId = uploadId,
             PartETags = _uploadedParts,
         };
-        await S3Request.SendAsync(token => s3.CompleteMultipartUploadAsync(request, token), stopping);
+
+        // The server may take minutes to assemble a large object.
+        await S3Request.SendAsync(token => s3.CompleteMultipartUploadAsync(request, token), Math.Min(_length, PartSizeBytes), stopping);
         _isClosed = true;
     }
 
@@ -110,6 +112,15 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
             throw new IOException("The backup exceeds 156 GiB, the limit for S3. Back up prefixes separately.");
         }
 
+        _hasFailed = true;
+        var uploaded = await S3Request.SendAsync(SendPartAsync, _partLength, stopping);
+        _hasFailed = false;
+        _uploadedParts.Add(new PartETag(_uploadedParts.Count + 1, uploaded.ETag));
+        _partLength = 0;
+    }
+
+    private async Task<UploadPartResponse> SendPartAsync(CancellationToken cancellationToken)
+    {
         using var content = new MemoryStream(_part, 0, _partLength, writable: false);
         var request = new UploadPartRequest
         {
@@ -121,10 +132,6 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
             MD5Digest = Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _partLength))),
             UseChunkEncoding = false,
         };
-        _hasFailed = true;
-        var uploaded = await S3Request.SendAsync(token => s3.UploadPartAsync(request, token), stopping);
-        _hasFailed = false;
-        _uploadedParts.Add(new PartETag(_uploadedParts.Count + 1, uploaded.ETag));
-        _partLength = 0;
+        return await s3.UploadPartAsync(request, cancellationToken);
     }
 }

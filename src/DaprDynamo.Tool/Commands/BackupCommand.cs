@@ -1,7 +1,11 @@
 using System.CommandLine;
+using DaprDynamo.Backup;
+using DaprDynamo.Backup.Archives;
+using DaprDynamo.Backup.Following;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
@@ -58,11 +62,13 @@ internal static class BackupCommand
             if (intervals is var (interval, fullEvery))
             {
                 var source = transfer.ToSourceOptions(run, progress: null) with { Prefix = run.ValueOf(prefix) ?? "", Scope = scope };
-                var options = new FollowOptions(source, interval, fullEvery, run.ValueOf(keep), FindOutputFolder(path, store))
+                var options = new FollowOptions(source, interval, fullEvery)
                 {
+                    Keep = run.ValueOf(keep),
+                    OutputFolder = FindOutputFolder(path, store),
                     AcceptsInconsistency = run.ValueOf(allowInconsistent),
                 };
-                await new BackupFollower(run, cluster, store!, options).RunAsync();
+                await FollowAsync(run, cluster, store!, options);
                 return ExitCodes.Success;
             }
 
@@ -75,6 +81,19 @@ internal static class BackupCommand
             await PrintAsync(run, outcome);
             return ExitCodes.Success;
         });
+    }
+
+    private static async Task FollowAsync(Invocation run, ClusterClients cluster, IBackupStore store, FollowOptions options)
+    {
+        var log = new FollowLog(run, cluster.Backups);
+        options = options with { Source = options.Source with { OnRetry = log.ReportObstacle } };
+        var followed = await FollowedCluster.FindAsync(cluster.Keys, options, run.Stopping);
+        if (await new BackupFollower(followed, store, options, log, run.Stopping).RunAsync() is { } failure)
+        {
+            throw new ToolException($"The latest changes were not saved. {failure}", ExitCodes.Unavailable);
+        }
+
+        await log.NoteAsync("Stopped. All changes are saved.");
     }
 
     /// <returns>Null if the path names one file or standard output.</returns>

@@ -1,4 +1,5 @@
 using DaprDynamo.Backup;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;

@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Tool.Output;
@@ -17,6 +18,7 @@ internal sealed record Failure(string? Message, int ExitCode)
     internal static Failure? FromException(Exception exception, bool isMutating) => exception switch
     {
         ToolException known => new(known.Message, known.ExitCode),
+        ArchiveException store => new(store.Message, store.IsBadRequest ? ExitCodes.BadArguments : ExitCodes.Failed),
         DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isMutating && IsFromRequest(unknown) =>
             new($"{unknown.Message.TrimEnd('.')}. {LateChangeWarning}", ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(

@@ -1,28 +1,31 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Following;
 using DaprDynamo.Contracts.Text;
-using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;
 
 /// <summary>Prints what <c>backup --follow</c> saves, and its obstacles without flooding the log. Thread-safe.</summary>
-internal sealed class FollowLog(Invocation run)
+internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFollowLog
 {
     private static readonly TimeSpan ObstacleInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private long? _obstacleAt;
+    private string? _reportFailure;
 
     /// <summary>The latest obstacle, even if it was not printed; null if there has been none.</summary>
-    internal string? LastObstacle { get; private set; }
+    public string? LastObstacle { get; private set; }
 
     /// <summary>Prints one line, which is a JSON object with <c>--json</c>.</summary>
-    internal async Task PrintSavedAsync(string location, BackupInfo file, bool isIncrement)
+    public async Task PrintSavedAsync(string location, BackupInfo file, bool isIncrement)
     {
         foreach (var warning in file.DescribeOversizedKeys(KeyText.Format))
         {
-            await WarnAsync(warning);
+            await NoteAsync($"Warning: {warning}");
         }
 
         var json = new { file = location, increment = isIncrement, keys = file.KeyCount, file.ConsistentAt, degraded = file.IsDegraded };
@@ -31,12 +34,20 @@ internal sealed class FollowLog(Invocation run)
         await run.PrintAsync(json, $"Saved {keys}{moment} to {location}.");
     }
 
-    internal Task NoteAsync(string message) => run.Terminal.WriteMessageAsync(message);
+    public Task NoteAsync(string message) => run.Terminal.WriteMessageAsync(message);
 
-    internal Task WarnAsync(string message) => NoteAsync($"Warning: {message}");
+    /// <summary>Prints a failure of the report only when it changes.</summary>
+    public async Task ReportBackupAsync(BackupInfo file, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var failure = await reporter.ReportIfCompleteAsync(file, age, cancellationToken);
+        if (Interlocked.Exchange(ref _reportFailure, failure) != failure && failure is not null)
+        {
+            await NoteAsync(failure);
+        }
+    }
 
     /// <summary>Prints why the next backup must wait, at most once a minute.</summary>
-    internal void ReportObstacle(string reason)
+    public void ReportObstacle(string reason)
     {
         lock (_lock)
         {

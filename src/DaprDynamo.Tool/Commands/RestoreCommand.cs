@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.Tool.Backups;

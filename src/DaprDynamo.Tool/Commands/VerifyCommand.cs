@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Keys;

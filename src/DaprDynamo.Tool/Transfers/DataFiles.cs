@@ -49,7 +49,7 @@ internal static class DataFiles
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new ToolException($"Cannot read '{path}'. {Explain(failure)}", ExitCodes.BadArguments);
+            throw new ToolException($"Cannot read '{path}'. {StorageFailure.Explain(failure)}", ExitCodes.BadArguments);
         }
     }
 
@@ -77,33 +77,16 @@ internal static class DataFiles
             await file.CommitAsync();
             return result;
         }
-        catch (Exception failure) when (IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
             throw CannotWrite(path, failure);
         }
     }
 
-    /// <summary>Returns whether an exception means that a file cannot be read or written.</summary>
-    internal static bool IsStorageFailure(Exception failure) =>
-        failure is IOException or UnauthorizedAccessException || IsFileTooLarge(failure);
-
     /// <summary>Opens a file on another thread, because opening a named pipe blocks until a process opens its other end.</summary>
     private static Task<T> OpenAsync<T>(Func<T> open, CancellationToken cancellationToken) =>
         Task.Run(open, CancellationToken.None).WaitAsync(cancellationToken);
 
-    /// <summary>Recognizes the Unix error EFBIG, as on FAT32 at 4 GiB. .NET reports it as an invalid argument, without its code.</summary>
-    private static bool IsFileTooLarge(Exception failure) =>
-        failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal);
-
     internal static ToolException CannotWrite(string path, Exception failure) =>
-        new($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
-
-    internal static string Explain(Exception failure) => failure switch
-    {
-        FileNotFoundException => "There is no such file.",
-        DirectoryNotFoundException => "Its folder does not exist.",
-        UnauthorizedAccessException => "Permission is denied.",
-        _ when IsFileTooLarge(failure) => "The file is larger than the file system or 'ulimit -f' allows.",
-        _ => $"{failure.Message.TrimEnd('.')}.",
-    };
+        new($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {StorageFailure.Explain(failure)}");
 }

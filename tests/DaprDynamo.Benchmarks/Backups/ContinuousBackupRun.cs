@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.Tool.Backups;
 using static System.FormattableString;
 
 namespace DaprDynamo.Benchmarks.Backups;

@@ -1,6 +1,6 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
@@ -125,7 +125,7 @@ public sealed class BackupArchiveTests : IDisposable
     {
         var good = await AddAsync(day: 0, 'c', keep: 1);
 
-        var failure = await Assert.ThrowsAsync<ToolException>(() => AddAsync(day: 1, 'c', keep: 1, losesEnd: true));
+        var failure = await Assert.ThrowsAsync<ArchiveException>(() => AddAsync(day: 1, 'c', keep: 1, losesEnd: true));
 
         Assert.Contains("was damaged when it was read back", failure.Message, StringComparison.Ordinal);
         Assert.Equal([good], FilesWithoutSummaries());
@@ -193,7 +193,7 @@ public sealed class BackupArchiveTests : IDisposable
     {
         var other = "";
 
-        await Assert.ThrowsAsync<ToolException>(() => AddAsync(
+        await Assert.ThrowsAsync<ArchiveException>(() => AddAsync(
             day: 0, 'c', keep: 1, beforeVerification: async () => other = await AddAsync(day: 1e-9, 'l', keep: 1)));
 
         Assert.True(File.Exists(other));

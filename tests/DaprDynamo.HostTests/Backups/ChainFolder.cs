@@ -1,6 +1,6 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
-using DaprDynamo.Tool.Backups;
 
 namespace DaprDynamo.HostTests.Backups;
 

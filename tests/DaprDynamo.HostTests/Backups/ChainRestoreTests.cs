@@ -1,6 +1,6 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
 using Xunit;
@@ -204,7 +204,11 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
         var added = await Folder.AddFullAsync(20, [Key("a", 3)]);
         await Folder.AppendAsync(added, 21, Key("a", 4));
         using var store = new FolderStore(_tool.Folder);
-        var pruner = new BackupPruner(store, static _ => Task.CompletedTask) { MinAge = TimeSpan.FromDays(minAgeDays) };
+        var pruner = new BackupPruner(store, static _ => Task.CompletedTask)
+        {
+            DeletesChains = true,
+            MinAge = TimeSpan.FromDays(minAgeDays),
+        };
 
         await pruner.PruneAsync(StoredBackup.FindAll(await store.ListAsync(prefix: "", default))[0].Summary!, keep: 1, default);
 

@@ -66,6 +66,40 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.True(followed.ExitCode == ExitCodes.Unavailable || (followed.ExitCode, verified.ExitCode) == (0, 0), followed.Messages);
     }
 
+    [Fact]
+    public async Task Tool_reports_no_success_for_a_chain_that_has_lost_an_increment()
+    {
+        await FollowAsync();
+        await clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1);
+
+        var followed = await RunFollowerAsync(beforeStop: () =>
+        {
+            File.Delete(Increments[0]);
+            return clusters.FirstClient.OverwriteAsync($"{_prefix}b", 1);
+        });
+
+        var verified = await _tool.RunAsync("verify", _tool.Folder);
+        Assert.True(followed.ExitCode == ExitCodes.Unavailable || (followed.ExitCode, verified.ExitCode) == (0, 0), followed.Messages);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Single_backup_prunes_no_chain_and_the_follower_continues_it(bool hasIncrement)
+    {
+        await clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1);
+        await FollowAsync(beforeStop: () => hasIncrement ? clusters.FirstClient.OverwriteAsync($"{_prefix}a", 2) : Task.CompletedTask);
+        string[] chain = [.. Fulls, .. Increments];
+
+        (await _tool.RunAsync("backup", _tool.Folder, "--prefix", _prefix, "--keep", "1")).ShouldSucceed();
+        (await _tool.RunAsync("backup", _tool.Folder, "--prefix", _prefix, "--keep", "1")).ShouldSucceed();
+        await clusters.FirstClient.OverwriteAsync($"{_prefix}a", 3);
+        await FollowAsync();
+
+        Assert.All(chain, path => Assert.True(File.Exists(path), path));
+        Assert.Equal((2, chain.Length), (Fulls.Length, Increments.Length));
+    }
+
     [Theory]
     [InlineData("backup - --follow")]
     [InlineData("backup FOLDER/a.backup --follow")]

@@ -1,10 +1,10 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
-using DaprDynamo.Tool.Backups;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Backups;

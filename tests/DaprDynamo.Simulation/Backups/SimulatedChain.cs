@@ -8,8 +8,8 @@ namespace DaprDynamo.Simulation.Backups;
 /// <summary>A file of a chain, with the state that a restore of it gives.</summary>
 internal sealed record ChainFile(DateTimeOffset Moment, string Position, IReadOnlyList<Entry> State);
 
-/// <summary>The files of a chain. An upload takes time and can fail. If it is stored all the same, the chain forks.</summary>
-/// <param name="beginIncrement">Is called when an upload begins. It returns the receiver of the state, if that is stored.</param>
+/// <summary>The files of a chain. An upload takes time and can fail, even though it is stored.</summary>
+/// <param name="beginIncrement">Is called at an increment's first upload. It returns the receiver of the state, if that is stored.</param>
 internal sealed class SimulatedChain(RemoteClient client, Random random, ChainFile full, Func<Action<IReadOnlyList<Entry>>> beginIncrement)
     : IChainWriter
 {
@@ -17,6 +17,7 @@ internal sealed class SimulatedChain(RemoteClient client, Random random, ChainFi
 
     private ChainFile _lastConfirmed = full;
     private ChainFile _newest = full;
+    private (Increment Increment, Action<IReadOnlyList<Entry>> Store)? _attempted;
 
     public bool IsReady => true;
 
@@ -25,7 +26,8 @@ internal sealed class SimulatedChain(RemoteClient client, Random random, ChainFi
 
     public async Task<string?> TryAppendAsync(Increment increment, CancellationToken cancellationToken)
     {
-        var store = beginIncrement();
+        var store = _attempted is var (previous, begun) && previous == increment ? begun : beginIncrement();
+        _attempted = (increment, store);
         await client.DelayAsync(UploadTimeMean);
         var isConfirmed = random.Chance(0.7);
         if (isConfirmed || random.Chance(0.5))

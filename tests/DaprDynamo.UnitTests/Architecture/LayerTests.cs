@@ -36,7 +36,8 @@ public partial class LayerTests
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",
             RootFolder, "Caching", "Admin", "Hosting",
         ],
-        ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats"],
+        ["DaprDynamo.Backup"] =
+            ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats", "Archives", "Following"],
         ["DaprDynamo.DaprState"] = ["Keys", "Packing", "Events", "Values", "Workflows", "Reading", "Restoring", "Purging"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],

@@ -13,6 +13,7 @@ public sealed class ChainRecorderTests : IChainWriter, IDisposable
     private readonly SkippingClock _time = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly List<string> _saved = [];
+    private readonly HashSet<DateTimeOffset> _moments = [];
     private readonly List<int> _roundSeconds = [];
 
     // The key that changes at each second.
@@ -42,7 +43,7 @@ public sealed class ChainRecorderTests : IChainWriter, IDisposable
     }
 
     [Fact]
-    public async Task Changes_of_a_failed_upload_are_part_of_the_next_increment()
+    public async Task Failed_upload_is_repeated_unchanged_before_the_later_changes()
     {
         _changes[5] = "b";
         _changes[61] = "a";
@@ -50,7 +51,8 @@ public sealed class ChainRecorderTests : IChainWriter, IDisposable
 
         Assert.Null(await RunAsync(seconds: 130));
 
-        Assert.Equal(["120: a b"], _saved);
+        Assert.Equal(["b", "a"], _saved.Select(static line => line.Split(": ")[1]));
+        Assert.Equal(2, _moments.Count);
     }
 
     [Fact]
@@ -122,6 +124,7 @@ public sealed class ChainRecorderTests : IChainWriter, IDisposable
     async Task<string?> IChainWriter.TryAppendAsync(Increment increment, CancellationToken cancellationToken)
     {
         var second = Seconds;
+        _moments.Add(increment.Moment);
         var failure = await _upload(second);
         if (failure is null)
         {

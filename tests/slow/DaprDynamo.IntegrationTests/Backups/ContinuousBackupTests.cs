@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;

@@ -90,6 +90,41 @@ public sealed class S3RequestTests(SeaweedServer s3, InterruptionTests.OneNode n
         Assert.All(proxy.Calls, static call => Assert.True(call.IsListing, call.ToString()));
     }
 
+    [Fact]
+    public async Task Follower_saves_its_last_changes_despite_a_silent_connection()
+    {
+        var proxy = await StartAsync();
+        var uploadCount = 0;
+
+        await FollowAsync(() =>
+        {
+            proxy.Admit = async (call, aborted) =>
+            {
+                var isSilent = call.Method == "POST" && Interlocked.Increment(ref uploadCount) == 1;
+                await (isSilent ? new TaskCompletionSource().Task.WaitAsync(aborted) : Task.CompletedTask);
+                return true;
+            };
+            return node.Client.OverwriteAsync($"{_prefix}a", 1);
+        });
+
+        Assert.Equal(1, (await _tool.RunAsync("verify", Url, "--json")).ShouldSucceed().Json.GetProperty("keys").GetInt32());
+    }
+
+    [Fact]
+    public async Task Increment_that_could_not_be_read_back_stays_in_the_chain()
+    {
+        var proxy = await StartAsync();
+        var readCount = 0;
+        proxy.Admit = (call, _) => Task.FromResult(
+            call.Method != "GET" || !call.Key.EndsWith(".changes", StringComparison.Ordinal) || Interlocked.Increment(ref readCount) > 1);
+
+        await FollowAsync(() => node.Client.OverwriteAsync($"{_prefix}a", 1));
+
+        var verified = (await _tool.RunAsync("verify", Url, "--json")).ShouldSucceed().Json;
+        var files = (await s3.ListAsync(_prefix)).Count(key => key[_prefix.Length] != '.');
+        Assert.Equal((1, files), (verified.GetProperty("keys").GetInt32(), verified.GetProperty("moments").GetArrayLength()));
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await (_proxy?.DisposeAsync() ?? ValueTask.CompletedTask);

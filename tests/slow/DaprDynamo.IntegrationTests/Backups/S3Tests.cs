@@ -1,4 +1,5 @@
 using Amazon.S3;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.HostTests.Tool.Options;
 using DaprDynamo.Tool.Backups;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Amazon.S3;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Backups;
 using Xunit;

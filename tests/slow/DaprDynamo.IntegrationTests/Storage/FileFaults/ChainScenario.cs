@@ -1,7 +1,7 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.HostTests.Backups;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
@@ -63,7 +63,7 @@ internal sealed class ChainScenario(ChainStep step) : FaultScenario
                 _ => PruneAsync(folder, warnings),
             });
         }
-        catch (Exception failure) when (failure is ToolException or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is ToolException or ArchiveException or IOException or UnauthorizedAccessException)
         {
             warnings.Add(failure.Message);
         }
@@ -89,7 +89,10 @@ internal sealed class ChainScenario(ChainStep step) : FaultScenario
         {
             warnings.Add(warning);
             return Task.CompletedTask;
-        });
+        })
+        {
+            DeletesChains = true,
+        };
         if (StoredBackup.FindAll(await store.ListAsync(prefix: "", default)) is [{ Summary: { } added }, ..])
         {
             await pruner.PruneAsync(added, keep: 1, default);

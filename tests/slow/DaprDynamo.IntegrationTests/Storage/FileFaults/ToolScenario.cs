@@ -1,6 +1,6 @@
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Output;
 using Xunit;
 

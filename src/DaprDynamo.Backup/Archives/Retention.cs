@@ -1,4 +1,4 @@
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Decides whether a backup beyond the count of <c>--keep</c> may be deleted: only if a later one can replace it.</summary>
 internal static class Retention
@@ -17,7 +17,7 @@ internal static class Retention
             { Quality: BackupQuality.Degraded } or { Quality: BackupQuality.Complete, KeyCount: 0 } => null,
             null when replacements.Count == 0 => "no later backup is known to be complete and at least half as large",
             _ when replacements.Count == 0 => "no later complete backup has half as many keys",
-            { Quality: BackupQuality.Consistent } when !replacements.Exists(static each => each.Quality == BackupQuality.Consistent) =>
+            { Quality: >= BackupQuality.Consistent } when !replacements.Exists(static each => each.Quality >= BackupQuality.Consistent) =>
                 "it is consistent, and no later consistent backup can replace it",
             _ => null,
         };

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Backup.Files;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>The name of a backup in an <see cref="IBackupStore"/>, such as <c>20300131T030000.123Z-5f0c2a9e41d7.backup</c>.</summary>
 /// <param name="StartedAt">When the backup began, in UTC, to the millisecond.</param>
@@ -18,8 +18,8 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
     // Allows for the difference between the clocks of the machines that write and read backups.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(10);
 
-    /// <summary>Whether a wrong clock has dated the backup in the future. It would count as the newest until then.</summary>
-    internal bool IsDatedAhead => IsInFuture(StartedAt);
+    /// <summary>The start that the names of a chain's files have in common.</summary>
+    internal string Stem => $"{FormatTime(StartedAt)}-{Series}";
 
     internal static BackupName Of(BackupOrigin origin)
     {
@@ -51,10 +51,11 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
 
     internal static string FormatTime(DateTime utc) => utc.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    internal static bool IsInFuture(DateTime utc) => utc > DateTime.UtcNow + ClockTolerance;
+    /// <summary>Whether a wrong clock has dated a file in the future. It would count as the newest until then.</summary>
+    internal static bool IsInFuture(DateTime utc, TimeProvider time) => utc > time.GetUtcNow().UtcDateTime + ClockTolerance;
 
     /// <summary>Whether this is an earlier backup of the same series.</summary>
     internal bool Precedes(BackupName other) => Series == other.Series && StartedAt < other.StartedAt;
 
-    public override string ToString() => $"{FormatTime(StartedAt)}-{Series}{Extension}";
+    public override string ToString() => Stem + Extension;
 }

@@ -1,12 +1,12 @@
-namespace DaprDynamo.Tool.Backups;
+using DaprDynamo.Backup.Chains;
+
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Opens a chain's increments ahead of their reader, several at a time, because each costs a round trip to S3.</summary>
 internal sealed class IncrementFetcher : IAsyncDisposable
 {
     // Each open file holds up to 4 MiB.
     private const int MaxOpenCount = 16;
-
-    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
 
     private readonly IBackupStore _store;
     private readonly Queue<IncrementName> _waiting;
@@ -41,7 +41,7 @@ internal sealed class IncrementFetcher : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        Abort();
+        _abort.CancelHere();
         foreach (var (_, opening) in _started)
         {
             await DropAsync(opening);
@@ -52,12 +52,9 @@ internal sealed class IncrementFetcher : IAsyncDisposable
 
     private static async Task DropAsync(Task<Stream> opening)
     {
-        await ((Task)opening).ConfigureAwait(Quietly);
+        await opening.QuietlyAsync();
         await (opening.IsCompletedSuccessfully ? (await opening).DisposeAsync() : ValueTask.CompletedTask);
     }
-
-    // CancelAsync would run the callbacks outside the simulator's thread.
-    private void Abort() => _abort.Cancel();
 
     private void StartMore()
     {

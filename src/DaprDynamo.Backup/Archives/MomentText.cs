@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 internal static class MomentText
 {

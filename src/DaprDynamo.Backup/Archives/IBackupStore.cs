@@ -1,6 +1,6 @@
 using DaprDynamo.Backup.Files;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 internal sealed record StoredFile(string Name, long SizeBytes);
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Backup.Files;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 internal enum BackupQuality
 {
@@ -11,6 +11,9 @@ internal enum BackupQuality
 
     /// <summary>Complete, and of one moment.</summary>
     Consistent,
+
+    /// <summary>Consistent, and the start of a chain, even if no increment follows it yet.</summary>
+    Followed,
 }
 
 /// <summary>
@@ -29,7 +32,8 @@ internal sealed record BackupSummary(BackupName Name, long KeyCount, long SizeBy
         {
             { IsDegraded: true } or { OversizedKeys: [_, ..] } => BackupQuality.Degraded,
             { ConsistentAt: null } => BackupQuality.Complete,
-            _ => BackupQuality.Consistent,
+            { Position: null } => BackupQuality.Consistent,
+            _ => BackupQuality.Followed,
         });
 
     /// <returns>Null for any name that the tool did not choose.</returns>
@@ -56,6 +60,7 @@ internal sealed record BackupSummary(BackupName Name, long KeyCount, long SizeBy
     {
         BackupQuality.Degraded => "degraded",
         BackupQuality.Complete => "complete",
-        _ => "consistent",
+        BackupQuality.Consistent => "consistent",
+        _ => "followed",
     };
 }

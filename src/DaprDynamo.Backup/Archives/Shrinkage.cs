@@ -1,4 +1,4 @@
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Recognizes a backup of a cluster whose keys were deleted by mistake. It must not displace the last one that has them.</summary>
 internal static class Shrinkage

@@ -1,9 +1,7 @@
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
-using DaprDynamo.Tool.Output;
-using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Writes a backup. It calls its argument once, to open the output.</summary>
 internal delegate Task<BackupInfo> BackupWriter(Func<BackupOrigin, Task<Stream>> openOutput);
@@ -16,7 +14,7 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
     private static readonly byte[] SummaryContent = "This file's name describes a backup for 'daprdynamo backup --keep'.\n"u8.ToArray();
 
     /// <summary>Writes a backup under a new name, reads it back, and saves its summary.</summary>
-    /// <exception cref="ToolException">The backup could not be written or verified.</exception>
+    /// <exception cref="ArchiveException">The backup could not be written or verified.</exception>
     internal async Task<(BackupSummary Summary, BackupInfo Backup)> AddAsync(BackupWriter write, CancellationToken cancellationToken)
     {
         BackupName? name = null;
@@ -33,9 +31,9 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
             await CommitAsync(file, summary, backup, cancellationToken);
             return (summary, backup);
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw DataFiles.CannotWrite(store.LocationOf(name?.ToString() ?? ""), failure);
+            throw CannotWrite(name?.ToString() ?? "", failure);
         }
         finally
         {
@@ -44,7 +42,7 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
     }
 
     /// <summary>Writes an increment, and reads it back.</summary>
-    /// <exception cref="ToolException">The increment could not be written or verified.</exception>
+    /// <exception cref="ArchiveException">The increment could not be written or verified.</exception>
     internal async Task<BackupInfo> AddIncrementAsync(
         IncrementName name, BackupOrigin origin, IEnumerable<Entry> changes, CancellationToken cancellationToken)
     {
@@ -56,11 +54,28 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
             await VerifyAsync(name.ToString(), increment, cancellationToken);
             return increment;
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw DataFiles.CannotWrite(store.LocationOf(name.ToString()), failure);
+            throw CannotWrite(name.ToString(), failure);
         }
     }
+
+    /// <summary>Lists the files whose names have a prefix.</summary>
+    /// <exception cref="ArchiveException">The store could not be listed.</exception>
+    internal async Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ListAsync(prefix, cancellationToken);
+        }
+        catch (Exception failure) when (StorageFailure.Is(failure))
+        {
+            throw new ArchiveException($"Cannot read '{store.LocationOf("")}'. {StorageFailure.Explain(failure)}");
+        }
+    }
+
+    private ArchiveException CannotWrite(string name, Exception failure) =>
+        new($"Cannot write '{store.LocationOf(name)}'. {StorageFailure.Explain(failure)}");
 
     /// <summary>Starts the summary before the backup appears. While it is unfinished, a concurrent job does not prune the backup.</summary>
     private async Task CommitAsync(IPendingFile file, BackupSummary summary, BackupInfo backup, CancellationToken cancellationToken)
@@ -92,11 +107,11 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         {
             await step();
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
             await report(
                 $"Warning: '{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size. "
-                + DataFiles.Explain(failure));
+                + StorageFailure.Explain(failure));
         }
     }
 
@@ -110,17 +125,17 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
             {
                 // Delete the damaged file, or a restore would select it as the newest backup.
                 await store.DeleteAsync(name, cancellationToken);
-                throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
+                throw new ArchiveException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
             }
 
             if (stored.Checksum != backup.Checksum)
             {
-                throw new ToolException($"Another job began in the same millisecond, and has replaced '{location}' with its own backup.");
+                throw new ArchiveException($"Another job began in the same millisecond, and has replaced '{location}' with its backup.");
             }
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw new ToolException($"The backup in '{location}' could not be verified. {DataFiles.Explain(failure)}");
+            throw new ArchiveException($"The backup in '{location}' could not be verified. {StorageFailure.Explain(failure)}");
         }
     }
 

@@ -1,4 +1,4 @@
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>
 /// The name of an increment, such as <c>20300131T030000.123Z-5f0c2a9e41d7_20300131T091358.456Z.changes</c>. Its header has its
@@ -23,6 +23,5 @@ internal sealed record IncrementName(BackupName Full, DateTimeOffset Moment)
     internal static List<IncrementName> FindAll(IEnumerable<StoredFile> files) =>
         [.. files.Select(static file => Parse(file.Name)).OfType<IncrementName>().OrderByDescending(static name => name.Moment)];
 
-    public override string ToString() =>
-        $"{Full.ToString()[..^BackupName.Extension.Length]}_{BackupName.FormatTime(Moment.UtcDateTime)}{Extension}";
+    public override string ToString() => $"{Full.Stem}_{BackupName.FormatTime(Moment.UtcDateTime)}{Extension}";
 }

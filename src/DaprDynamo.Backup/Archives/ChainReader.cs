@@ -2,10 +2,8 @@ using DaprDynamo.Backup.Consistency;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
-using DaprDynamo.Tool.Output;
-using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>A chain that has been verified up to a moment.</summary>
 /// <param name="Content">A temporary backup of that moment, or an increment that leads to it. The caller disposes of it.</param>
@@ -31,7 +29,7 @@ internal sealed class ChainReader(IBackupStore store, BackupName full)
     /// <param name="last">The last increment; null for the full backup.</param>
     /// <param name="since">A moment of the chain, to merge only the later changes; null for the whole state.</param>
     /// <exception cref="BrokenChainException">A file is unusable.</exception>
-    /// <exception cref="ToolException">The chain lacks the moment <paramref name="since"/>, or a file could not be read.</exception>
+    /// <exception cref="ArchiveException">The chain lacks the moment <paramref name="since"/>, or a file could not be read.</exception>
     internal async Task<MergedChain> MergeAsync(
         IReadOnlyList<StoredFile> files, IncrementName? last, DateTimeOffset? since, CancellationToken cancellationToken)
     {
@@ -113,11 +111,13 @@ internal sealed class ChainReader(IBackupStore store, BackupName full)
 
         if (since is not null && moment != since)
         {
-            throw new ToolException(
+            throw new ArchiveException(
                 $"{MomentText.Of(from)} is not a moment of the selected chain, which runs from {MomentText.Of(first)} to "
                 + $"{MomentText.Of(last?.Moment ?? first)}. 'daprdynamo verify' lists them. "
-                + "To bring the target to this chain, restore once with --delete-extra instead of --since.",
-                ExitCodes.BadArguments);
+                + "To bring the target to this chain, restore once with --delete-extra instead of --since.")
+            {
+                IsBadRequest = true,
+            };
         }
 
         RequireLink(checksum is null ? null : links.LastOrDefault(), previous: null, checksum);
@@ -167,9 +167,9 @@ internal sealed class ChainReader(IBackupStore store, BackupName full)
         {
             throw Broken(increment, invalid.Message);
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw new ToolException($"Cannot read '{store.LocationOf(NameOf(increment))}'. {DataFiles.Explain(failure)}");
+            throw new ArchiveException($"Cannot read '{store.LocationOf(NameOf(increment))}'. {StorageFailure.Explain(failure)}");
         }
     }
 

@@ -1,7 +1,7 @@
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Disk;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Keeps backups in a folder. It never creates the folder, because a missing one may be a volume that is not mounted.</summary>
 internal sealed class FolderStore(string folder) : IBackupStore

@@ -1,8 +1,7 @@
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Contracts.Text;
-using DaprDynamo.Tool.Output;
-using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>
 /// Deletes the oldest backups of a new backup's series, and what killed backups have left. It decides from listings, and reads no file.
@@ -21,23 +20,35 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     /// <summary>The age below which no backup is deleted, so that the extra backups after crashes do not shorten the history.</summary>
     internal TimeSpan? MinAge { get; init; }
 
+    /// <summary>Whether chains are counted and deleted. Only their follower knows which one it continues, and how many to keep.</summary>
+    internal bool DeletesChains { get; init; }
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    private DateTime Now => Time.GetUtcNow().UtcDateTime;
+
     /// <param name="added">The summary of the new backup.</param>
     /// <param name="keep">The number of backups to keep, including the new one.</param>
     /// <returns>The locations of the deleted backups.</returns>
-    /// <exception cref="ToolException">The store could not be listed.</exception>
+    /// <exception cref="ArchiveException">The store could not be listed.</exception>
     internal async Task<IReadOnlyList<string>> PruneAsync(BackupSummary added, int keep, CancellationToken cancellationToken)
     {
         var files = await ListAsync(added.Name, cancellationToken);
         var all = StoredBackup.FindAll(files);
         var unfinished = await ListUnfinishedAsync(added.Name, cancellationToken);
-        var abandoned = unfinished.FindAll(static each => IsAbandoned(each.File, each.Backup));
+        var abandoned = unfinished.FindAll(each => IsAbandoned(each.File, each.Backup));
         var running = unfinished.Except(abandoned).Select(static each => each.Backup).ToHashSet();
         var older = all.FindAll(each => each.Name.Precedes(added.Name) && (each.Summary is not null || !running.Contains(each.Name)));
+        if (!DeletesChains && older.RemoveAll(static each => each.StartsChain) is > 0 and var count)
+        {
+            await report($"Note: --keep leaves {CountText.Of(count, "chain")} of a continuous backup to the follower.");
+        }
+
         List<StoredBackup> kept = [new(added.Name, added.SizeBytes, added), .. older.Take(keep - 1)];
         var deleted = new List<BackupName>();
         foreach (var old in older.Skip(keep - 1))
         {
-            if (DateTime.UtcNow - old.Name.StartedAt < MinAge)
+            if (Now - old.Name.StartedAt < MinAge)
             {
                 kept.Add(old);
                 continue;
@@ -57,7 +68,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
             }
         }
 
-        var remaining = older.Select(static each => each.Name).Except(deleted).ToHashSet();
+        var remaining = all.Select(static each => each.Name).Except(deleted).ToHashSet();
         var summaries = files.Select(static file => BackupSummary.Parse(file.Name)).OfType<BackupSummary>();
         foreach (var orphan in summaries.Where(summary => summary.Name.Precedes(added.Name) && !remaining.Contains(summary.Name)))
         {
@@ -75,9 +86,9 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         return deleted.ConvertAll(LocationOf);
     }
 
-    private static bool IsAbandoned(UnfinishedFile file, BackupName backup) => file.LastWrittenAt is { } lastWrittenAt
-        ? DateTime.UtcNow - lastWrittenAt > MaxIdleTimeOfFile
-        : DateTime.UtcNow - backup.StartedAt > MaxUploadTime;
+    private bool IsAbandoned(UnfinishedFile file, BackupName backup) => file.LastWrittenAt is { } lastWrittenAt
+        ? Now - lastWrittenAt > MaxIdleTimeOfFile
+        : Now - backup.StartedAt > MaxUploadTime;
 
     private string LocationOf(BackupName name) => store.LocationOf(name.ToString());
 
@@ -87,9 +98,9 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         {
             return await store.ListAsync(prefix: "", cancellationToken);
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw new ToolException($"The backup is in '{LocationOf(added)}', but pruning failed. {DataFiles.Explain(failure)}");
+            throw new ArchiveException($"The backup is in '{LocationOf(added)}', but pruning failed. {StorageFailure.Explain(failure)}");
         }
     }
 
@@ -116,7 +127,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         {
             if (series.Key == firstOfSeries.Series)
             {
-                foreach (var name in series.Where(static name => name.IsDatedAhead))
+                foreach (var name in series.Where(name => BackupName.IsInFuture(name.StartedAt, Time)))
                 {
                     await report($"Warning: '{LocationOf(name)}' is dated in the future. Check the clocks, and delete it.");
                 }
@@ -158,9 +169,9 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
             await step();
             return true;
         }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            await report($"Warning: {failureClause}. {DataFiles.Explain(failure)}");
+            await report($"Warning: {failureClause}. {StorageFailure.Explain(failure)}");
             return false;
         }
     }
