@@ -131,7 +131,7 @@ portal:
 backup:
   # Whether to create a CronJob that runs "daprdynamo backup". See src/docs/backup.md.
   enabled: false
-  # Whether a Deployment runs "daprdynamo backup --follow" instead, which saves the changes every minute. The schedule then does not apply.
+  # Whether a Deployment runs "daprdynamo backup --follow" instead, which saves the changes every minute. It implies "enabled".
   follow: false
   # An existing persistent volume claim for the backup files. Either this or s3.url is required.
   existingClaim: ""
@@ -155,7 +155,8 @@ backup:
   schedule: "0 3 * * *"
   # The time zone of the schedule, such as Europe/Berlin. If empty, the time zone of the Kubernetes control plane is used.
   timeZone: ""
-  # Additional arguments of the command, such as ["--rate=2000"]. With "--allow-degraded", the job also succeeds while a node is down.
+  # Additional arguments of the job, or of the follower if there is one, such as ["--rate=2000"]. With "--allow-degraded", a backup also
+  # succeeds while a node is down.
   arguments: []
   image:
     repository: daprdynamo-tool

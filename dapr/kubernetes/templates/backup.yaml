@@ -71,14 +71,14 @@ spec:
     {{- if not $s3.url }}
     - name: backups
       persistentVolumeClaim:
-        claimName: {{ required "backup.enabled requires backup.existingClaim or backup.s3.url." $backup.existingClaim | quote }}
+        claimName: {{ required "A backup requires backup.existingClaim or backup.s3.url." $backup.existingClaim | quote }}
     {{- end }}
     - name: tmp
       emptyDir: {}
 {{- end }}
 {{- end }}
 {{- $backup := .Values.backup | default dict }}
-{{- if $backup.enabled }}
+{{- if or $backup.enabled $backup.follow }}
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $labels := dict "root" . "component" "backup" }}
 {{- $selector := include "daprdynamo.selector" $labels | fromYaml }}
@@ -113,7 +113,9 @@ spec:
 {{- $pod := printf (ternary "%s-%d-0" "%s-%d" (eq $.Values.nodes.transport "Dapr")) $name $index }}
 {{- $addresses = append $addresses (printf "http://%s.%s-nodes.%s.svc:5081" $pod $name $.Release.Namespace) }}
 {{- end }}
-{{- $arguments = concat $arguments ($backup.arguments | default list) }}
+{{- /* With a follower, backup.arguments are its own, such as --interval, which the job would reject. */}}
+{{- $allArguments := concat $arguments ($backup.arguments | default list) }}
+{{- $arguments = ternary $arguments $allArguments (not (empty $backup.follow)) }}
 {{- $pod := dict "root" . "addresses" $addresses "selector" $selector }}
 apiVersion: batch/v1
 kind: CronJob
@@ -126,7 +128,7 @@ spec:
   timeZone: {{ . | quote }}
   {{- end }}
   {{- if $backup.follow }}
-  # The follower makes the backups. This job remains as the template of a restore.
+  # The follower makes the backups. This job remains as the template of a restore, and of a single backup.
   suspend: true
   {{- end }}
   concurrencyPolicy: Forbid
@@ -147,7 +149,7 @@ spec:
   strategy: {type: Recreate}
   selector:
     matchLabels: {{- toYaml $selector | nindent 6 }}
-  {{- $follower := dict "arguments" (append $arguments "--follow") "isFollower" true }}
+  {{- $follower := dict "arguments" (append $allArguments "--follow") "isFollower" true }}
   template: {{- include "daprdynamo.backupPod" (merge $follower $pod) | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -23,7 +23,7 @@ spec:
         {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}
-        {{- if ($.Values.backup).enabled }}
+        {{- if or ($.Values.backup).enabled ($.Values.backup).follow }}
         - podSelector:
             matchLabels: {{- include "daprdynamo.selector" (dict "root" $ "component" "backup") | nindent 14 }}
         {{- end }}

@@ -31,7 +31,7 @@ internal sealed class BackupFollower(
 
     /// <summary>Runs until it is stopped, and then saves a last increment.</summary>
     /// <returns>Why the latest changes were not saved, in sentences; null if they were.</returns>
-    /// <exception cref="ArchiveException">The store is unusable at the start.</exception>
+    /// <exception cref="ArchiveException">The store is unusable at the start, or belongs to another cluster.</exception>
     internal async Task<string?> RunAsync()
     {
         try
@@ -68,7 +68,9 @@ internal sealed class BackupFollower(
     {
         var files = await _archive.ListAsync(prefix: "", stopping);
         var series = BackupName.SeriesOf(cluster.ClusterId, options.Source.Prefix);
-        var backups = StoredBackup.FindAll(files).FindAll(each => each.Name.Series == series && !IsInFuture(each.Name.StartedAt));
+        var all = StoredBackup.FindAll(files);
+        RejectOtherSeries(all, series);
+        var backups = all.FindAll(each => each.Name.Series == series && !IsInFuture(each.Name.StartedAt));
         _lastFullAt = backups.FirstOrDefault()?.Name.StartedAt ?? _lastFullAt;
         if (backups.Find(static each => each.StartsChain)?.Name is not { } full)
         {
@@ -100,6 +102,22 @@ internal sealed class BackupFollower(
         }
 
         bool IsInFuture(DateTime time) => BackupName.IsInFuture(time, options.Time);
+    }
+
+    /// <summary>
+    /// After the loss of a cluster, a restarted follower finds an empty or half-restored one. Its chain would make the restore ambiguous.
+    /// </summary>
+    private void RejectOtherSeries(List<StoredBackup> newestFirst, string series)
+    {
+        if (newestFirst is [var other, ..] && !newestFirst.Exists(each => each.Name.Series == series))
+        {
+            throw new ArchiveException(
+                $"'{store.LocationOf(other.Name.ToString())}' is of another cluster or prefix, so no chain starts beside it. If that "
+                + "cluster is lost, restore it first. Then follow into an empty folder, or take one backup here without --follow.")
+            {
+                IsBadRequest = true,
+            };
+        }
     }
 
     private async Task TakeNextStepAsync()

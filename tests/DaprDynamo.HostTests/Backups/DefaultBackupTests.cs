@@ -2,7 +2,6 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Node.Access;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
 using Xunit;

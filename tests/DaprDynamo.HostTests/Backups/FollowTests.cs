@@ -100,6 +100,19 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.Equal((2, chain.Length), (Fulls.Length, Increments.Length));
     }
 
+    [Fact]
+    public async Task Follower_starts_no_chain_beside_another_cluster_s_until_it_has_a_backup()
+    {
+        await new ChainFolder(_tool.Folder, _prefix).AddFullAsync(10, [EntryOf($"{_prefix}a", Value("1"))], clusterId: "lost");
+
+        (await RunFollowerAsync(beforeStop: null)).ShouldEndWith(ExitCodes.BadArguments);
+
+        (await _tool.RunAsync("restore", _tool.Folder)).ShouldSucceed();
+        (await _tool.RunAsync("backup", _tool.Folder, "--prefix", _prefix)).ShouldSucceed();
+        await FollowAsync();
+        Assert.Equal(3, Fulls.Length);
+    }
+
     [Theory]
     [InlineData("backup - --follow")]
     [InlineData("backup FOLDER/a.backup --follow")]

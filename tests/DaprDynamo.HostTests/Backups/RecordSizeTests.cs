@@ -2,7 +2,6 @@ using DaprDynamo.Backup;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
-using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Quorum;

@@ -144,8 +144,8 @@ internal sealed class FollowerRun : IFollowLog
         {
             try
             {
-                _outcome = await new BackupFollower(_cluster.Connect(clock), Bucket.Connect(clock), options, this, stopping.Token).RunAsync()
-                    ?? "";
+                var follower = new BackupFollower(_cluster.Connect(clock), Bucket.Connect(clock), options, this, stopping.Token);
+                _outcome = await follower.RunAsync() ?? "";
             }
             catch (ArchiveException)
             {

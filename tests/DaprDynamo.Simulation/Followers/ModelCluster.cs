@@ -54,7 +54,8 @@ internal sealed class ModelCluster(Random random)
 
         public string ClusterId => "model";
 
-        public ChainSource Changes => new(SendAsync, static _ => Task.FromResult<string?>(null), static () => new(() => new MemoryStream()));
+        public ChainSource Changes =>
+            new(SendAsync, static _ => Task.FromResult<string?>(null), static () => new(() => new MemoryStream()));
 
         private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(clock.GetUtcNow().ToUnixTimeMilliseconds());
 

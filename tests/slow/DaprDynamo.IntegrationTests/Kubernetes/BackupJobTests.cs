@@ -92,14 +92,16 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
     [Fact]
     public async Task Follower_replaces_the_schedule_and_has_the_job_s_environment()
     {
-        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.existingClaim=backups", "backup.follow=true");
+        var chart = await RenderedChart.RenderAsync(
+            "backup.existingClaim=backups", "backup.follow=true", "backup.arguments={--interval=30s}");
 
         var schedule = chart.One("CronJob", $"{Name}-backup")["spec"]!;
         var job = new Pod(chart, schedule["jobTemplate"]!, "pod") { JobName = "job" };
         var follower = new Pod(chart, chart.One("Deployment", $"{Name}-backup"), "pod");
 
         Assert.True((bool)schedule["suspend"]!);
-        Assert.Equal(["backup", "/backups", "--follow"], follower.Arguments);
+        Assert.Equal(["backup", "/backups"], job.Arguments);
+        Assert.Equal(["backup", "/backups", "--interval=30s", "--follow"], follower.Arguments);
         Assert.Equal(job.Environment.Where(static variable => variable.Key != "JOB_NAME"), follower.Environment);
     }
 
