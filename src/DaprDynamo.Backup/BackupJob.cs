@@ -131,7 +131,7 @@ public sealed class BackupJob(DaprDynamoClient client, SourceOptions options)
         }
         catch (Exception failure) when (!isOutputOpen && EntrySpool.IsFileFailure(failure))
         {
-            return (null, $"It needs temporary space in {TemporaryFolder}. {failure.Message.TrimEnd('.')}.", false);
+            return (null, $"It needs temporary space in {TemporaryFolder}. {StorageFailure.Explain(failure)}", false);
         }
     }
 

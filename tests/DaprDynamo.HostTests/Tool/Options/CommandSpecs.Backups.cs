@@ -60,7 +60,8 @@ internal static partial class CommandSpecs
             ["--prefix"] = new(t => $"{t.Prefix}z", t => !t.Keys.Contains($"{t.Prefix}y")),
             ["--exclude"] = new(t => $"{t.Prefix}y", t => !t.Keys.Contains($"{t.Prefix}y")),
             ["--keep-existing"] = Flag(t => t.After.ETag == t.Before.ETag),
-            ["--overwrite"] = Flag(t => t.Has("--dry-run") ? t.Prints("replacing") : t.Has("--prefix") || IsWritten(t)),
+            ["--overwrite"] = Flag(t => t.Has("--prefix")
+                || (t.Has("--dry-run") ? t.Prints("replacing") || t.Prints("\"replaced\":1") : IsWritten(t))),
             ["--delete-extra"] = Flag(t => t.Has("--prefix") || t.Keys.Contains($"{t.Prefix}b") == t.Has("--dry-run")),
             ["--yes"] = Yes,
             ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag),
