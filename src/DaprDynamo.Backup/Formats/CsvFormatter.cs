@@ -29,12 +29,19 @@ internal sealed class CsvFormatter : IExportFormatter
     /// <param name="buffer">Receives the text.</param>
     /// <param name="columns">The properties that become columns; empty to write whole values as JSON.</param>
     /// <param name="isForSpreadsheet">Whether the cells also pass through <see cref="ConversionGuard"/>.</param>
-    /// <exception cref="ExportException">A column would have the same name as the key column.</exception>
+    /// <exception cref="ExportException">An import would mistake the columns for those of the key or of whole values.</exception>
     internal CsvFormatter(MemoryStream buffer, IReadOnlyList<string> columns, bool isForSpreadsheet)
     {
         if (columns.Contains(ExportColumns.Key))
         {
             throw new ExportException($"The first column is always '{ExportColumns.Key}', so no other column can have that name.");
+        }
+
+        if (CsvHeader.CanPassForEntries(columns))
+        {
+            throw new ExportException(
+                $"A table with only {ImportMessage.QuoteAll(columns)} beside the key would be imported as whole values, and erase the "
+                + "other properties. Select one more column, or none.");
         }
 
         _columns = columns;

@@ -82,6 +82,14 @@ internal sealed class CsvHeader
 
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
 
+    /// <summary>Whether a table with these columns beside the key can pass for one of whole values.</summary>
+    internal static bool CanPassForEntries(IReadOnlyList<string> columns)
+    {
+        List<string> properties =
+            [.. columns.Select(name => Array.Find(EntryColumns, known => FieldNames.AreSimilar(known.Column, name)).Property)];
+        return properties.Contains("value") && properties.TrueForAll(property => property is not null);
+    }
+
     internal string KeyOf(string[] cells) => _key.Join(KeyIndexes.Select(index => cells[index]));
 
     /// <summary>Removes the apostrophes that an export added to a cell.</summary>

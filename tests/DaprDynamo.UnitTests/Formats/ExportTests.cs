@@ -69,6 +69,8 @@ public sealed partial class ExportTests
     [InlineData("""{"name":1}""", 2, "name", "The key 'k' has several values")]
     [InlineData("7", 1, "name", "The value of 'k' is not an object")]
     [InlineData("""{"key":1}""", 1, "key", "The first column is always 'key'")]
+    [InlineData("""{"Value":1,"unit":"C"}""", 1, "Value", "A table with only 'Value' beside the key")]
+    [InlineData("""{"valueJson":1,"unit":"C"}""", 1, "valueJson", "A table with only 'valueJson' beside the key")]
     public async Task Value_that_does_not_fit_the_columns_stops_the_export(string json, int siblings, string column, string message)
     {
         Entry[] entries = [new("k", [.. Enumerable.Repeat(Value(json), siblings)])];
