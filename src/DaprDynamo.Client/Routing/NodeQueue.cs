@@ -10,7 +10,7 @@ namespace DaprDynamo.Client.Routing;
 /// </remarks>
 internal sealed class NodeQueue(TimeProvider time)
 {
-    /// <summary>A node's own initial limit. A request takes one place, and a batch one more for every eight operations.</summary>
+    /// <summary>A node's own initial limit. A request takes one place, and a batch one more for every two operations.</summary>
     internal const int Places = 128;
 
     /// <summary>
@@ -24,7 +24,7 @@ internal sealed class NodeQueue(TimeProvider time)
     /// <summary>How long requests wait for the previous one of their lane, which may be slow.</summary>
     internal static readonly TimeSpan MaxCombiningTime = TimeSpan.FromMilliseconds(20);
 
-    private const int OperationsPerPlace = 8;
+    private const int OperationsPerPlace = 2;
 
     private readonly object _lock = new();
     private readonly Lane[] _lanes = [.. Enum.GetValues<QueueLane>().Select(static _ => new Lane())];
