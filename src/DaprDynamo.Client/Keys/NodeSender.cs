@@ -48,6 +48,15 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         return KeyRequest.Read(key, ReadConsistency.Eventual, quorum: 1) with { IfNoneMatch = EntityTagHeaderValue.Any };
     }
 
+    /// <summary>Turns a failed request for the time into the result of the writes that were therefore not sent.</summary>
+    private static SendResult ToNotDelivered(SendResult asked)
+    {
+        var status = asked.Response?.StatusCode;
+        asked.Response?.Dispose();
+        var rejection = status is null ? null : new HttpRequestException($"The request for the time got {(int)status}.", null, status);
+        return new SendResult(Verdict.NotDelivered, Failure: asked.Failure ?? rejection);
+    }
+
     private static async Task<SendResult> WaitUnlessCancelledAsync(Task<SendResult> sending, CancellationToken cancellationToken)
     {
         await ((Task)sending).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -145,14 +154,14 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         var asking = SendMessageAsync(CreateProbe(write), node, headers: default, cancellationToken);
         var result = await SendResult.OfAsync(asking, node, cancellationToken).ConfigureAwait(false);
         var status = result.Response?.StatusCode;
-        result.Response?.Dispose();
         if (!cluster.Clock.MustAsk(node) || status is < HttpStatusCode.InternalServerError and not HttpStatusCode.TooManyRequests)
         {
+            result.Response?.Dispose();
             return null;
         }
 
-        var rejection = status is null ? null : new HttpRequestException($"The request for the time got {(int)status}.", null, status);
-        return new SendResult(Verdict.NotDelivered, Failure: result.Failure ?? rejection);
+        // The write would have been rejected alike, and its caller needs the reason and the trace ID.
+        return result.Verdict.IsRejection ? result : ToNotDelivered(result);
     }
 
     private Task<SendResult> SendWithLimitAsync(KeyCall call, Attempt attempt, Ticket? ticket)
@@ -206,7 +215,9 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
                 await ExchangeCombinedAsync(group, node, timeout.Token).ConfigureAwait(false);
             }
 
-            group.ForEach(ticket => ticket.TrySetResult(failure ?? SendResult.QueueTimeout));
+            // The calls cannot share a response.
+            var unsent = failure is null ? SendResult.QueueTimeout : ToNotDelivered(failure.Value);
+            group.ForEach(ticket => ticket.TrySetResult(unsent));
         }
         catch (Exception failure)
         {

@@ -81,7 +81,8 @@ public sealed class WriteLimitTests : IDisposable
 
         await Poll.UntilAsync(() => delete.IsCompleted || _nodes.Received.Count > 0, () => "The delete is waiting.");
         Assert.Empty(_nodes.Received);
-        Assert.Equal(OperationOutcome.NotApplied, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => delete)).Outcome);
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => delete);
+        Assert.Equal((OperationOutcome.NotApplied, status), (failure.Outcome, (int?)failure.Status));
     }
 
     [Fact]

@@ -48,8 +48,9 @@ public sealed class ErrorTraceTests
 
         var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.Client.DeleteAsync("cart/7"));
 
+        // The request that fails is the read with which the client learns the cluster time before its first write.
         var trace = Assert.Single(traces.Find(failure.TraceId!));
-        Assert.Equal(("delete", "cart/7", "portal", 503), (trace.Operation, trace.Request.Key, trace.Caller, trace.Request.HttpStatus));
+        Assert.Equal(("get", "cart/7", "portal", 503), (trace.Operation, trace.Request.Key, trace.Caller, trace.Request.HttpStatus));
         Assert.StartsWith("No node is reachable", trace.Request.Error, StringComparison.Ordinal);
         await Poll.UntilAsync(
             () => ErrorLedger.ActivityOf(portal).PortalCounters.Failures == traces.Current.Count, () => portal.Output(30));

@@ -1,3 +1,5 @@
+using System.Globalization;
+using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -20,7 +22,7 @@ internal sealed class ScriptedNode : IAsyncDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         var host = builder.Build();
-        host.Map("/v1/{**key}", handler);
+        host.Map("/v1/{**key}", context => AsksOnlyForTime(context.Request) ? TellTimeAsync(context.Response) : handler(context));
         await host.StartAsync();
         return new ScriptedNode(host);
     }
@@ -42,5 +44,15 @@ internal sealed class ScriptedNode : IAsyncDisposable
     {
         await _host.StopAsync();
         await _host.DisposeAsync();
+    }
+
+    private static bool AsksOnlyForTime(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) && request.Headers.IfNoneMatch == "*" && request.Headers.ContainsKey(KeyApi.ClusterTimeHeader);
+
+    private static Task TellTimeAsync(HttpResponse response)
+    {
+        response.StatusCode = StatusCodes.Status304NotModified;
+        response.Headers[KeyApi.ClusterTimeHeader] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
+        return Task.CompletedTask;
     }
 }
