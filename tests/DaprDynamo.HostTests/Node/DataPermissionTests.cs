@@ -132,8 +132,12 @@ public sealed class DataPermissionTests : IDisposable
 
     private static void SetMode(string path, string mode) => File.SetUnixFileMode(path, (UnixFileMode)Convert.ToInt32(mode, 8));
 
+    /// <summary>Omits the identity, which the node replaces in the background.</summary>
     private List<string> ListFiles() =>
-        [.. Directory.GetFiles(Data).Order(StringComparer.Ordinal).Select(path => $"{Path.GetFileName(path)} {ModeOf(path)}")];
+    [
+        .. Directory.GetFiles(Data).Where(path => !Path.GetFileName(path).StartsWith("store.identity", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal).Select(path => $"{Path.GetFileName(path)} {ModeOf(path)}"),
+    ];
 
     private async Task<TestNode> StartAndWriteAsync()
     {

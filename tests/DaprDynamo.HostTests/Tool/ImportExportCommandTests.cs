@@ -131,7 +131,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [Theory]
     [InlineData("name", "")]
     [InlineData("name", "--plain")]
-    [InlineData("value", "--spreadsheet")]
+    [InlineData("value,name", "--spreadsheet")]
     public async Task Export_of_some_columns_does_not_replace_values(string column, string option)
     {
         const string Value = """{"name":"Ann","value":"7","phone":"555"}""";

@@ -3,6 +3,7 @@ using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -63,10 +64,11 @@ public sealed class KillTests : IDisposable
 
         Assert.Equal(goodFile, await File.ReadAllBytesAsync(Path.Combine(_folder.Path, "good.backup")));
         await Assert.ThrowsAsync<BackupFileException>(async () => await ReadFile(partial.FullName).CountAsync());
-        File.Delete(partial.FullName);
+        var earlierPageCount = await CountPagesAsync(cluster);
         await using (var repeated = Start(cluster, "backup", "good.backup", "--rate", ModerateRate))
         {
-            await WaitForOutputAsync(partial, repeated);
+            // A tool that has not reached the cluster yet knows no other node. The killed one may have had a page in flight.
+            await Poll.UntilAsync(async () => await CountPagesAsync(cluster) > earlierPageCount + 2, repeated.Output.ToString);
             await cluster.Nodes[0].KillAsync();
             await cluster.Nodes[0].RestartAsync();
             await AssertSucceedsAsync(repeated, "Backed up 300 keys");
@@ -95,6 +97,12 @@ public sealed class KillTests : IDisposable
             return tool.HasExited || file.Exists;
         },
         tool.Output.ToString);
+
+    private static async Task<long> CountPagesAsync(NodeCluster cluster)
+    {
+        var statistics = await Task.WhenAll(cluster.Nodes.Select(node => node.GetAsync<StatsResponse>("/admin/stats")));
+        return statistics.Sum(node => node.Requests!.Operations.GetValueOrDefault("list")?.CountWithoutErrors ?? 0);
+    }
 
     private static async Task AssertSucceedsAsync(ChildProcess tool, string message) =>
         Assert.True(await tool.WaitForExitAsync() == 0 && tool.Output.Contains(message), tool.Output.ToString());
