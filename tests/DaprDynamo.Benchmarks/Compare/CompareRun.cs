@@ -88,7 +88,7 @@ internal sealed class CompareRun(CompareOptions options)
                 () => SendBurstAsync(systems), () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
             for (var round = 1; round <= options.Rounds; round++)
             {
-                foreach (var requests in options.Requests)
+                foreach (var requests in options.Requests.Where(requests => systems.Exists(system => system.Supports(requests))))
                 {
                     await MeasureRoundAsync(systems.FindAll(system => system.Supports(requests)), requests, round);
                 }

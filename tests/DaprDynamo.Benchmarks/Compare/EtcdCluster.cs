@@ -6,6 +6,9 @@ namespace DaprDynamo.Benchmarks.Compare;
 /// <summary>An etcd cluster with default settings, on loopback ports and in a temporary folder.</summary>
 internal sealed class EtcdCluster : IAsyncDisposable
 {
+    // Earlier releases copy a buffer for every read, which makes them several times slower and any lead over them meaningless.
+    private static readonly Version OldestVersion = new(3, 5);
+
     private readonly TempFolder _folder = new();
     private readonly HttpClient _http = new();
 
@@ -50,8 +53,11 @@ internal sealed class EtcdCluster : IAsyncDisposable
             }
 
             using var version = JsonDocument.Parse(await cluster.GetAsync(cluster.Addresses[0], "/version"));
-            cluster.Name = $"etcd {version.RootElement.GetProperty("etcdserver").GetString()}";
-            return cluster;
+            var number = version.RootElement.GetProperty("etcdserver").GetString()!;
+            cluster.Name = $"etcd {number}";
+            return Version.Parse(number.Split('-')[0]) >= OldestVersion
+                ? cluster
+                : throw new NotSupportedException($"'{program}' is {cluster.Name}. Pass {OldestVersion} or later with --etcd.");
         }
         catch
         {
