@@ -30,7 +30,7 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
-        var state = parts.Cache.Find(key, out var writeCount);
+        var state = parts.Cache.Find(key, KeyParts.Register, out var writeCount);
         if (!state.IsRegisterCached && parts.Log.Find(key) is { IsRegisterCached: true } logged)
         {
             state = parts.Cache.Offer(key, logged, writeCount);
@@ -47,7 +47,7 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
     /// <returns>Null if only the database knows the record.</returns>
     private CachedKeyState? FindRecordInMemory(Key key, out long writeCount)
     {
-        var state = parts.Cache.Find(key, out writeCount);
+        var state = parts.Cache.Find(key, KeyParts.Record, out writeCount);
         if (!state.IsRecordCached && parts.Log.Find(key) is { IsRecordCached: true } logged)
         {
             state = parts.Cache.Offer(key, logged, writeCount);

@@ -1,15 +1,15 @@
+using DaprDynamo.Core.Caching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 
 namespace DaprDynamo.Storage;
 
 /// <summary>
-/// A thread-safe cache of committed records and Paxos registers, with approximate LRU eviction. It also caches the fact that a key has no
-/// record or no register.
+/// A thread-safe cache of committed records and Paxos registers. It also caches the fact that a key has no record or no register. Small
+/// ones are held as bytes, and decoded for each reader; see <see cref="PackedCache"/>.
 /// <para>
 /// A key is admitted only when a read misses it for the second time. Imports, backups and other scans use each key once, so they
-/// neither evict the keys that are in use nor leave objects that only a full garbage collection can free. Registers are the
-/// exception, because every Paxos phase needs the key again.
+/// neither evict the keys that are in use nor fill the memory. Registers are the exception, because every Paxos phase needs the key again.
 /// </para>
 /// <para>
 /// A commit reaches the write-ahead log or the database before the cache. In between, reads must not go back from the new state to the old
@@ -25,24 +25,33 @@ internal sealed class RecordCache(long maxSizeBytes)
     // Writes are counted per group of keys. With one count per shard, most reads from disk would look stale on a busy node.
     private const int WriteCountsPerShard = 256;
 
-    // The estimated overhead of the objects that hold a key and its values.
-    private const int RecordOverheadSizeBytes = 600;
+    // The estimated size of the objects that hold a large record and its register, without their bytes.
+    private const int ObjectsSizeBytes = 900;
 
-    // The estimated overhead of a Paxos register: the objects that hold it, and its decoded form with one receipt.
-    private const int RegisterOverheadSizeBytes = 300;
+    // The size of an entry with a short key and a value of about 100 bytes.
+    private const int TypicalEntrySizeBytes = 300;
 
-    private readonly Shard[] _shards = [.. Enumerable.Range(0, ShardCount).Select(_ => new Shard(maxSizeBytes / ShardCount / 2))];
+    private readonly Shard[] _shards = [.. Enumerable.Range(0, ShardCount).Select(_ => new Shard(maxSizeBytes / ShardCount))];
 
-    /// <summary>Looks up a key's committed record and Paxos register in the cache.</summary>
+    /// <summary>The number of lookups that have found what they wanted.</summary>
+    public long HitCount => SumOverShards(static shard => shard.HitCount);
+
+    /// <summary>The memory in use, in bytes.</summary>
+    public long SizeBytes => SumOverShards(static shard => shard.SizeBytes);
+
+    /// <summary>Looks up a key's committed record or Paxos register in the cache.</summary>
+    /// <param name="wanted">The parts to return. The others may be unknown in the result, even if they are cached.</param>
     /// <param name="writeCount">The number of writes to the key's group so far. After a miss, pass it to
     /// <see cref="Offer"/> with the state read from disk, so that a concurrent write is detected.</param>
-    public CachedKeyState Find(Key key, out long writeCount)
+    public CachedKeyState Find(Key key, KeyParts wanted, out long writeCount)
     {
         var shard = ShardOf(key);
         lock (shard)
         {
             writeCount = shard.WriteCountOf(key);
-            return shard.Find(key);
+            var state = shard.Find(key, wanted);
+            shard.HitCount += (wanted == KeyParts.Register ? state.IsRegisterCached : state.IsRecordCached) ? 1 : 0;
+            return state;
         }
     }
 
@@ -58,7 +67,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         lock (shard)
         {
             var isRepeatedMiss = shard.Misses.Add(key);
-            var cached = shard.Find(key);
+            var cached = shard.Find(key, KeyParts.Both);
             var state = cached.OverlayOn(read);
             var isCurrent = shard.WriteCountOf(key) == writeCount && !shard.CommittingKeys.Contains(key);
             if (isCurrent && (isRepeatedMiss || cached.IsRecordCached || state.IsRegisterCached))
@@ -76,7 +85,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         var shard = ShardOf(key);
         lock (shard)
         {
-            shard.Set(key, committed);
+            shard.Set(key, committed.OverlayOn(shard.FindRestOf(key, committed) ?? default));
         }
     }
 
@@ -90,10 +99,10 @@ internal sealed class RecordCache(long maxSizeBytes)
         lock (shard)
         {
             shard.CommittingKeys.Add(key);
-            if (written.IsRegisterCached && !shard.Find(key).IsRegisterCached)
+            if (written.IsRegisterCached && !shard.Find(key, KeyParts.Register).IsRegisterCached)
             {
                 // Drop the cached record, because a reader would combine it with the new register from the log or the database.
-                shard.Take(key);
+                shard.Remove(key);
             }
         }
     }
@@ -118,9 +127,20 @@ internal sealed class RecordCache(long maxSizeBytes)
         {
             shard.CommittingKeys.Remove(key);
             shard.WriteCountOf(key)++;
-            if (shard.Contains(key))
+            if (shard.FindRestOf(key, written) is not { } rest)
             {
-                shard.Set(key, written);
+                return;
+            }
+
+            var state = written.OverlayOn(rest);
+            if (state is { Record: null, Register: null })
+            {
+                // Keys that come and go, such as sessions and locks, would otherwise fill the whole cache.
+                shard.Remove(key);
+            }
+            else
+            {
+                shard.Set(key, state);
             }
         }
     }
@@ -139,41 +159,45 @@ internal sealed class RecordCache(long maxSizeBytes)
 
     private Shard ShardOf(Key key) => _shards[(int)(key.RingPosition % ShardCount)];
 
-    /// <summary>
-    /// One shard of the cache, which approximates LRU with two dictionaries, young and old. An entry moves to the young one when it is
-    /// used. When the young one is full, it becomes the old one, and the previous old one is dropped.
-    /// </summary>
-    private sealed class Shard(long halfSizeBytes)
+    private long SumOverShards(Func<Shard, long> read) => _shards.Sum(shard =>
+    {
+        lock (shard)
+        {
+            return read(shard);
+        }
+    });
+
+    /// <summary>The keys that share a lock.</summary>
+    private sealed class Shard(long maxSizeBytes)
     {
         private readonly long[] _writeCounts = new long[WriteCountsPerShard];
-        private Dictionary<Key, CachedKeyState> _youngGeneration = [];
-        private Dictionary<Key, CachedKeyState> _oldGeneration = [];
-        private long _youngGenerationSizeBytes;
+        private readonly byte[] _buffer = new byte[PackedCache.MaxValueSizeBytes];
+        private PackedCache _entries = new(maxSizeBytes);
+
+        public long HitCount { get; set; }
+
+        public long SizeBytes => _entries.SizeBytes;
 
         /// <summary>The keys of the commit that is in progress.</summary>
         public HashSet<Key> CommittingKeys { get; } = [];
 
-        /// <summary>Remembers about as many keys as the shard can hold.</summary>
-        public RecentMisses Misses { get; } = new((int)Math.Clamp(2 * halfSizeBytes / RecordOverheadSizeBytes, 1, int.MaxValue / 2));
+        /// <summary>Remembers about as many keys as the shard can hold. It is created late, so that an idle node stays small.</summary>
+        public RecentMisses Misses => field ??= new((int)Math.Clamp(maxSizeBytes / TypicalEntrySizeBytes, 1, int.MaxValue / 2));
 
         public ref long WriteCountOf(Key key) => ref _writeCounts[key.RingPosition / ShardCount % WriteCountsPerShard];
 
-        public bool Contains(Key key) => _youngGeneration.ContainsKey(key) || _oldGeneration.ContainsKey(key);
+        public CachedKeyState Find(Key key, KeyParts wanted) => FindEntry(key, wanted) ?? default;
 
-        public CachedKeyState Find(Key key)
-        {
-            if (_youngGeneration.TryGetValue(key, out var state))
-            {
-                return state;
-            }
+        /// <summary>Returns the cached parts that a newer state does not replace; null if the key has no entry.</summary>
+        public CachedKeyState? FindRestOf(Key key, CachedKeyState newer) =>
+            FindEntry(key, (newer.IsRecordCached ? 0 : KeyParts.Record) | (newer.IsRegisterCached ? 0 : KeyParts.Register));
 
-            if (_oldGeneration.TryGetValue(key, out state))
-            {
-                Set(key, state);
-            }
+        /// <summary>Replaces a key's entry. A large state stays an object, so that its readers share the values without a copy.</summary>
+        public void Set(Key key, CachedKeyState state) => _ = PackedKeyState.TryWrite(state, _buffer) is { } sizeBytes
+            ? _entries.TrySet(key, _buffer.AsSpan(0, sizeBytes))
+            : _entries.TrySet(key, [], (state, ObjectsSizeBytes + state.SizeBytes));
 
-            return state;
-        }
+        public void Remove(Key key) => _entries.Remove(key);
 
         public void Clear()
         {
@@ -182,47 +206,11 @@ internal sealed class RecordCache(long maxSizeBytes)
                 count++;
             }
 
-            _youngGeneration = [];
-            _oldGeneration = [];
-            _youngGenerationSizeBytes = 0;
+            _entries = new(maxSizeBytes);
         }
 
-        public void Set(Key key, CachedKeyState newer)
-        {
-            var state = newer.OverlayOn(Take(key));
-            var sizeBytes = SizeBytesOf(key, state);
-            if (sizeBytes > halfSizeBytes)
-            {
-                return;
-            }
-
-            _youngGenerationSizeBytes += sizeBytes;
-            _youngGeneration.Add(key, state);
-            if (_youngGenerationSizeBytes > halfSizeBytes)
-            {
-                _oldGeneration = _youngGeneration;
-                _youngGeneration = [];
-                _youngGenerationSizeBytes = 0;
-            }
-        }
-
-        /// <summary>Removes a key's entry and returns it; the default if there is none.</summary>
-        public CachedKeyState Take(Key key)
-        {
-            var wasYoung = _youngGeneration.Remove(key, out var state);
-            if (wasYoung)
-            {
-                _youngGenerationSizeBytes -= SizeBytesOf(key, state);
-            }
-            else
-            {
-                _oldGeneration.Remove(key, out state);
-            }
-
-            return state;
-        }
-
-        private static long SizeBytesOf(Key key, CachedKeyState state) =>
-            RecordOverheadSizeBytes + (state.Register is null ? 0 : RegisterOverheadSizeBytes) + key.Utf8.Length + state.SizeBytes;
+        private CachedKeyState? FindEntry(Key key, KeyParts wanted) => _entries.TryGet(key, out var bytes, out var attachment)
+            ? attachment as CachedKeyState? ?? PackedKeyState.Read(bytes, wanted)
+            : null;
     }
 }

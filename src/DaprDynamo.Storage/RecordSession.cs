@@ -279,7 +279,7 @@ internal sealed class RecordSession(
             return uncommitted.Record;
         }
 
-        if (cache.Find(key, out var writeCount) is { IsRecordCached: true } cached)
+        if (cache.Find(key, KeyParts.Record, out var writeCount) is { IsRecordCached: true } cached)
         {
             return cached.Record;
         }
@@ -305,7 +305,7 @@ internal sealed class RecordSession(
             return uncommitted.Register;
         }
 
-        if (cache.Find(key, out _) is { IsRegisterCached: true } cached)
+        if (cache.Find(key, KeyParts.Register, out _) is { IsRegisterCached: true } cached)
         {
             return cached.Register;
         }

@@ -76,6 +76,10 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <summary>Returns a sample of the times that the last minute's commits of records took to become durable, shortest first.</summary>
     public IReadOnlyList<TimeSpan> ReadFsyncDurations() => _components.Log.FsyncDurations.ReadSorted();
 
+    /// <summary>Returns the cache's memory, and how many lookups it has answered or left to the database since the store opened.</summary>
+    public (long SizeBytes, long HitCount, long MissCount) ReadCacheUsage() =>
+        (_components.Cache.SizeBytes, _components.Cache.HitCount, _components.File.Filters.SearchCount);
+
     /// <summary>Returns the available and the total space of the store's volume; null if the system does not report them.</summary>
     public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _components.File.ReadVolumeSpace();
 

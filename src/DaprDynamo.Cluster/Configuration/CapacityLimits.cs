@@ -138,8 +138,8 @@ public sealed record CapacityLimits
     /// </summary>
     public int MinBulkStrongReads { get; init; } = 16;
 
-    /// <summary>The memory for the ballots of keys beyond <see cref="PaxosLimits.MaxIdleQueues"/>; 0 to keep none.</summary>
-    public long IdleBallotsSizeBytes { get; init; } = 64 * 1024 * 1024;
+    /// <summary>The memory for the ballots of idle keys; 0 to keep only those of <see cref="PaxosLimits.MaxIdleQueues"/>.</summary>
+    public long IdleBallotsSizeBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>How many keys a listing reads concurrently when replicas disagree about them. The others wait.</summary>
     public int ConcurrentListReads { get; init; } = 32;

@@ -12,8 +12,9 @@ public sealed record PaxosLimits
     public int MaxQueuedOperationsPerKey { get; init; } = 10_000;
 
     /// <summary>
-    /// The maximum number of idle keys for which a Paxos proposer keeps its whole state. Of further keys, it keeps only as many ballots as
-    /// fit into <see cref="CapacityLimits.IdleBallotsSizeBytes"/>. The next write of any other key first reads its ballot from a majority.
+    /// The maximum number of idle keys for which a Paxos proposer keeps more than a ballot, as after a failure or a transaction. Mere
+    /// ballots count towards <see cref="CapacityLimits.IdleBallotsSizeBytes"/>. The next write of any other key first reads its ballot from
+    /// a majority.
     /// </summary>
     public int MaxIdleQueues { get; init; } = 10_000;
 

@@ -50,7 +50,6 @@ internal sealed class KeyProposer
     /// <summary>The least time that the remaining acceptors get for an accept, because scheduling alone can delay them that long.</summary>
     private static readonly TimeSpan MinWaitForAllVotes = TimeSpan.FromMilliseconds(5);
 
-    private readonly Key _key;
     private readonly IProposerHost _host;
     private readonly ProposalQueue _queue;
     private readonly PendingCommit _commit;
@@ -60,7 +59,7 @@ internal sealed class KeyProposer
 
     internal KeyProposer(Key key, IProposerHost host)
     {
-        _key = key;
+        Key = key;
         _host = host;
         _queue = new(host.Node, State);
         _commit = new(host, State);
@@ -148,6 +147,8 @@ internal sealed class KeyProposer
         Resolving,
     }
 
+    internal Key Key { get; }
+
     internal ProposerState State { get; } = new();
 
     internal bool IsIdle => _batch is null && _queue.IsEmpty && !_commit.IsPending && _responder.IsIdle;
@@ -229,7 +230,7 @@ internal sealed class KeyProposer
         {
             // The store and the request's result already report a full disk, which fails every write.
             var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
-            Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
+            Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", Key.HashText);
         }
 
         State.GiveUpBallot();
@@ -321,7 +322,7 @@ internal sealed class KeyProposer
         var challenger = _queue.BlockBehind(held.Role);
         if (held.NextInquiryFor(challenger).HasPassed(Time))
         {
-            _host.Inquire(held.BeginInquiry(_key, challenger));
+            _host.Inquire(held.BeginInquiry(Key, challenger));
         }
 
         _host.WakeBy(held.NextInquiryFor(challenger));
@@ -335,7 +336,7 @@ internal sealed class KeyProposer
         // A recovery is repeated later, when the obstacle, such as a corrupt record on a replica, may be gone.
         var isUnattended = Batch.Operations.TrueForAll(static queued => queued.IsProposalRecovery);
         var failureCount = isUnattended ? Batch.AttemptCount : Batch.FailureCount;
-        if (Batch.Operations.Count == 0 || failureCount >= MaxFailedAttempts || !Batch.View.IsReplica(Node.SelfId, _key))
+        if (Batch.Operations.Count == 0 || failureCount >= MaxFailedAttempts || !Batch.View.IsReplica(Node.SelfId, Key))
         {
             return FailBatch(OperationStatus.QuorumNotReached);
         }
@@ -467,7 +468,7 @@ internal sealed class KeyProposer
             && (!leadership.MayLackReceipts
                 || Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > Node.Options.Paxos.ReceiptRetentionMs);
         var requestIds = hasAllReceipts ? Batch.BeginLocalReceiptLookup() : [];
-        _host.Load(new(_key, requestIds, Batch.DotCount, IncludesRegister: State.Leadership is null));
+        _host.Load(new(Key, requestIds, Batch.DotCount, IncludesRegister: State.Leadership is null));
         return new(Phase.Loading);
     }
 

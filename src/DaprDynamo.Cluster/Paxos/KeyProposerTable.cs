@@ -1,11 +1,12 @@
+using System.Runtime.InteropServices;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// The <see cref="KeyProposer"/> of each of a driver's keys. Idle ones are kept, so that the next operation on the key can reuse the
-/// prepared ballot. At the capacity, each new one evicts an old one (second-chance eviction), whose ballot then goes to
-/// <see cref="IdleBallots"/>.
+/// The <see cref="KeyProposer"/> of each of a driver's keys. A proposer that becomes idle usually knows at most its ballot. That goes to
+/// <see cref="IdleBallots"/>, so that the proposer is collected young. Any other idle one is retained. At the capacity, each newly retained
+/// one evicts an old one (second-chance eviction).
 /// </summary>
 internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBallots idleBallots)
 {
@@ -14,8 +15,8 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBal
     private const int MaxEvictionChecks = 16;
     private const int MaxSecondChances = 8;
 
-    private readonly Dictionary<Key, (KeyProposer Proposer, bool WasReused)> _entries = [];
-    private readonly Queue<Key> _evictionOrder = new();
+    private readonly Dictionary<Key, Entry> _entries = [];
+    private readonly Queue<Key> _retainedKeys = new();
 
     internal int Count => _entries.Count;
 
@@ -25,36 +26,62 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBal
 
     internal KeyProposer GetOrCreate(Key key)
     {
-        if (Find(key) is { } existing)
+        ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, key, out var exists);
+        if (exists)
         {
-            _entries[key] = (existing, WasReused: true);
-            return existing;
+            entry.WasReused = true;
+            return entry.Proposer;
         }
 
-        for (var check = 0; check < MaxEvictionChecks && Count >= Math.Max(capacity, 1); check++)
+        entry = new(new KeyProposer(key, host));
+        if (idleBallots.Take(key) is { } leadership)
+        {
+            entry.Proposer.State.OnPrepared(leadership);
+        }
+
+        return entry.Proposer;
+    }
+
+    /// <summary>Removes or retains a proposer that has no work left.</summary>
+    internal void OnIdle(KeyProposer proposer)
+    {
+        var key = proposer.Key;
+        if (_entries[key].IsRetained)
+        {
+            return;
+        }
+
+        if (proposer.State.IsBlank || TrySaveBallotOf(proposer))
+        {
+            _entries.Remove(key);
+            return;
+        }
+
+        for (var check = 0; check < MaxEvictionChecks && _retainedKeys.Count >= Math.Max(capacity, 1); check++)
         {
             EvictOldest(maySpare: check < MaxSecondChances);
         }
 
-        var created = new KeyProposer(key, host);
-        if (idleBallots.Take(key) is { } leadership)
-        {
-            created.State.OnPrepared(leadership);
-        }
+        Retain(proposer);
+    }
 
-        _entries.Add(key, (created, WasReused: false));
-        _evictionOrder.Enqueue(key);
-        return created;
+    private bool TrySaveBallotOf(KeyProposer proposer) =>
+        proposer.State is { HasSupersededEarlierProposals: true, Attempts: null, Leadership: { } leadership }
+        && idleBallots.TryAdd(proposer.Key, leadership);
+
+    private void Retain(KeyProposer proposer)
+    {
+        _entries[proposer.Key] = new(proposer) { IsRetained = true };
+        _retainedKeys.Enqueue(proposer.Key);
     }
 
     private void EvictOldest(bool maySpare)
     {
-        var key = _evictionOrder.Dequeue();
-        var (oldest, wasReused) = _entries[key];
-        if ((wasReused && maySpare) || !oldest.MayBeEvicted)
+        var entry = _entries[_retainedKeys.Dequeue()];
+        var oldest = entry.Proposer;
+        if ((entry.WasReused && maySpare) || !oldest.MayBeEvicted)
         {
-            _entries[key] = (oldest, WasReused: false);
-            _evictionOrder.Enqueue(key);
+            Retain(oldest);
             return;
         }
 
@@ -64,11 +91,14 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBal
             host.Ids.RetireAll();
         }
 
-        if (oldest.State is { HasSupersededEarlierProposals: true, Attempts: null, Leadership: { } leadership })
-        {
-            idleBallots.Add(key, leadership);
-        }
+        _ = TrySaveBallotOf(oldest);
+        _entries.Remove(oldest.Key);
+    }
 
-        _entries.Remove(key);
+    private record struct Entry(KeyProposer Proposer)
+    {
+        internal bool IsRetained { get; init; }
+
+        internal bool WasReused { get; set; }
     }
 }

@@ -244,6 +244,7 @@ internal sealed class ProposerDriver : IProposerHost
         {
             operation.Fail(OperationStatus.Overloaded);
             operation.ReleaseMemory();
+            _proposers.OnIdle(proposer);
             return;
         }
 
@@ -271,7 +272,7 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
-    /// <returns>Null if the key's proposer was evicted, so that the event is a late one.</returns>
+    /// <returns>Null if the key has no proposer, so that the event is a late one.</returns>
     private KeyProposer? MarkReady(Key key)
     {
         var proposer = _proposers.Find(key);
@@ -343,6 +344,7 @@ internal sealed class ProposerDriver : IProposerHost
         if (proposer.IsIdle)
         {
             _wakeTimesOfBusy.Remove(proposer);
+            _proposers.OnIdle(proposer);
             return;
         }
 

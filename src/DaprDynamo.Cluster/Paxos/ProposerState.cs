@@ -49,6 +49,10 @@ internal sealed class ProposerState
     /// <summary>The highest promise that any acceptor has reported.</summary>
     internal Ballot HighestSeenBallot { get; private set; }
 
+    /// <summary>Whether the state knows no ballot of any proposer and no proposal, so that a new one would do as well.</summary>
+    internal bool IsBlank => this is { Leadership: null, UnusedBallot: null, FailedPrepare: null, MayHaveProposalInProgress: false }
+        && (HighestSeenBallot == Ballot.None || HighestSeenBallot.HasMaxProposerId);
+
     /// <exception cref="InvariantViolationException">The state is invalid.</exception>
     internal void CheckInvariants()
     {

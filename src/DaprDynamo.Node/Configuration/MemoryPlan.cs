@@ -6,7 +6,8 @@ namespace DaprDynamo.Node.Configuration;
 
 /// <summary>
 /// Divides the managed heap among everything in a node that grows with the load, so that a node in a small container rejects work instead
-/// of running out of memory.
+/// of running out of memory. A small heap goes mostly to the work in progress, which does not grow with the data. Most of any further
+/// memory therefore goes to the caches.
 /// </summary>
 /// <param name="heapSizeBytes">The limit of the managed heap.</param>
 internal sealed class MemoryPlan(long heapSizeBytes)
@@ -19,6 +20,10 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     // The heap of the smallest supported node has 128 MiB, so a part is one MiB there.
     private const int PartsOfHeap = 128;
 
+    // Two thirds of the heap above this size are for the caches alone, up to the maximum. That keeps several nodes on one machine small.
+    private const long HeapWithoutCacheReserveSizeBytes = 256 * MiB;
+    private const long MaxCacheReserveSizeBytes = 1280 * MiB;
+
     private const int MaxWaitingResponses = 1024;
     private const int LaggingStreams = 16;
     private const int MinSmallRecordSizeBytes = 4 * 1024;
@@ -29,7 +34,21 @@ internal sealed class MemoryPlan(long heapSizeBytes)
 
     internal static MemoryPlan OfProcess { get; } = new(ProcessLimits.MemorySizeBytes);
 
-    internal long this[MemoryUse use] => Math.Min(heapSizeBytes * ShareOf(use).Parts / PartsOfHeap, ShareOf(use).MaxMiB * MiB);
+    private long CacheReserveSizeBytes =>
+        Math.Clamp((heapSizeBytes - HeapWithoutCacheReserveSizeBytes) * 2 / 3, 0, MaxCacheReserveSizeBytes);
+
+    internal long this[MemoryUse use] => Math.Min(SizeBytesTimesPartsOf(use) / PartsOfHeap, ShareOf(use).MaxMiB * MiB);
+
+    private long SizeBytesTimesPartsOf(MemoryUse use) =>
+        ((heapSizeBytes - CacheReserveSizeBytes) * ShareOf(use).Parts) + (CacheReserveSizeBytes * PartsOfCacheReserveOf(use));
+
+    private static int PartsOfCacheReserveOf(MemoryUse use) => use switch
+    {
+        MemoryUse.RecordCache => 100,
+        MemoryUse.IdleBallots => 12,
+        MemoryUse.InMemoryStore => ShareOf(use).Parts,
+        _ => 0,
+    };
 
     private static (int Parts, int MaxMiB) ShareOf(MemoryUse use) => use switch
     {
@@ -45,9 +64,9 @@ internal sealed class MemoryPlan(long heapSizeBytes)
         MemoryUse.ChangeLog => (8, 64),
         MemoryUse.WatchStreams => (2, 19),
         MemoryUse.Reaping => (2, 128),
-        MemoryUse.IdleBallots => (1, 64),
+        MemoryUse.IdleBallots => (1, 128),
         MemoryUse.LogQueues => (8, 64),
-        MemoryUse.RecordCache => (8, 64),
+        MemoryUse.RecordCache => (8, 1024),
         MemoryUse.MemTables => (16, 16),
         MemoryUse.Commit => (1, 4),
         MemoryUse.BloomFilters => (8, 128),

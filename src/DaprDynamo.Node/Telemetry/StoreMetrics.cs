@@ -17,13 +17,16 @@ namespace DaprDynamo.Node.Telemetry;
 /// <param name="Space">The data and the space for more; null if the system does not report the free space.</param>
 internal sealed record StoreUsage(long Keys, long SizeBytes, (long FreeBytes, long SizeBytes)? Volume, StoreSpace? Space)
 {
+    /// <summary>The use of the record cache; null for a store in memory, which has none.</summary>
+    internal (long SizeBytes, long HitCount, long MissCount)? Cache { get; init; }
+
     internal int? DiskUsedPercent =>
         Volume is (var freeBytes, > 0 and var sizeBytes) ? ProblemLimits.DiskPercentOf(sizeBytes - freeBytes, sizeBytes) : null;
 }
 
 /// <summary>
-/// Publishes the number of keys, the disk use and the last backup. The store maintains its counts, so no record is read. Samples are
-/// taken in the background, because a stalled disk would otherwise block the scrape that reports it.
+/// Publishes the number of keys, the use of disk and cache, and the last backup. The store maintains its counts, so no record is read.
+/// Samples are taken in the background, because a stalled disk would otherwise block the scrape that reports it.
 /// </summary>
 internal sealed class StoreMetrics : BackgroundService
 {
@@ -49,11 +52,17 @@ internal sealed class StoreMetrics : BackgroundService
         Gauge("dynamo.disk.free", "By", "Available space on the volume of the data directory.", static usage => usage.Volume?.FreeBytes);
         Gauge("dynamo.disk.size", "By", "Used plus available space of the data directory's volume.",
             static usage => usage.Volume?.SizeBytes);
+        Gauge("dynamo.cache.size", "By", "Memory that the record cache uses.", static usage => usage.Cache?.SizeBytes);
+        Counter("dynamo.cache.hits", "Lookups that the record cache has answered.", static usage => usage.Cache?.HitCount);
+        Counter("dynamo.cache.misses", "Lookups that had to read the database.", static usage => usage.Cache?.MissCount);
         meter.CreateObservableGauge("dynamo.backup.last_complete", () => lastBackup.StartedAt?.ToUnixTimeSeconds() ?? 0, "s",
             "When the last complete backup that was reported to any member began, as a Unix time; 0 before the first.");
 
         void Gauge(string name, string unit, string description, Func<StoreUsage, long?> read) =>
             meter.CreateObservableGauge(name, () => Measure(read), unit, description);
+
+        void Counter(string name, string description, Func<StoreUsage, long?> read) =>
+            meter.CreateObservableCounter(name, () => Measure(read), "{lookup}", description);
     }
 
     /// <summary>The latest sample; null before the first one, and while the store cannot be measured.</summary>
@@ -66,7 +75,8 @@ internal sealed class StoreMetrics : BackgroundService
             var store = await _running.Store.ReadStatisticsAsync(CancellationToken.None);
             var keys = Math.Max(0, store.LiveKeys - _running.Node.Admin.ExpiredKeyCount);
             var volume = _options.Storage == StorageKind.Memory ? null : DiskSpace.Read(_options.EffectiveDataDirectory);
-            _latestUsage = new StoreUsage(keys, store.SizeBytes, volume, ReadSpace());
+            var cache = (_running.Store as SqliteRecordStore)?.ReadCacheUsage();
+            _latestUsage = new StoreUsage(keys, store.SizeBytes, volume, ReadSpace()) { Cache = cache };
             await _lastBackup.SynchronizeStoreAsync();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidOperationException)

@@ -10,6 +10,11 @@ internal sealed class RowFilters(long maxSizeBytes)
     // One filter for each table, and one that is being rebuilt.
     private const int MaxFilterCount = 4;
 
+    private long _searchCount;
+
+    /// <summary>The number of records and registers that were searched in the database, because no filter ruled them out.</summary>
+    public long SearchCount => Interlocked.Read(ref _searchCount);
+
     /// <summary>Contains the ring position of each record's key.</summary>
     public RowFilter Records { get; } = new(maxSizeBytes / MaxFilterCount);
 
@@ -33,13 +38,14 @@ internal sealed class RowFilters(long maxSizeBytes)
     /// <summary>Combines a receipt's ring position and request ID. The multiplier, 2^64 divided by the golden ratio, mixes bits.</summary>
     public static ulong HashOf(ReceiptKey key) => key.RingPosition ^ unchecked(key.RequestId * 0x9E3779B97F4A7C15);
 
-    private static T? Find<TState, T>(RowFilter filter, PartitionedRows rows, TState state, Key key, Func<TState, Key, T?> search)
+    private T? Find<TState, T>(RowFilter filter, PartitionedRows rows, TState state, Key key, Func<TState, Key, T?> search)
     {
         if (!filter.MayContain(key.RingPosition))
         {
             return default;
         }
 
+        Interlocked.Increment(ref _searchCount);
         if (search(state, key) is { } found)
         {
             return found;

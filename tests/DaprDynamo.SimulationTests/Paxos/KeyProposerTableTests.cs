@@ -56,15 +56,38 @@ public sealed class KeyProposerTableTests : IAsyncLifetime
     {
         var busy = Enumerable.Range(0, 2 * Limit).Select(i => EnqueueOverdueRead($"busy/{i}")).ToList();
         Scan("during", Limit);
-        Assert.Equal(busy, Enumerable.Range(0, 2 * Limit).Select(i => Use($"busy/{i}")));
+        Assert.Equal(busy, Enumerable.Range(0, 2 * Limit).Select(i => _table.Find(Key.FromText($"busy/{i}"))));
 
         busy.ForEach(proposer => proposer.Step());
+        busy.ForEach(_table.OnIdle);
         Scan("after", Limit);
 
         Assert.Equal(Limit, _table.Count);
     }
 
-    private KeyProposer Use(string key) => _table.GetOrCreate(Key.FromText(key));
+    [Fact]
+    public void Idle_proposer_is_removed_if_it_knows_at_most_its_ballot()
+    {
+        var table = new KeyProposerTable(_host, Limit, new(maxSizeBytes: 1_000));
+        var leadership = new Leadership(_host.Node.Members.Current.RingStep, new(3, 4), PreparedAt: 5) { HasCommitted = true };
+        var (blank, prepared) = (table.GetOrCreate(Key.FromText("blank")), table.GetOrCreate(Key.FromText("prepared")));
+        prepared.State.OnPrepared(leadership);
+
+        table.OnIdle(blank);
+        table.OnIdle(prepared);
+
+        Assert.Equal(0, table.Count);
+        Assert.Equal(leadership, table.GetOrCreate(prepared.Key).State.Leadership);
+    }
+
+    /// <summary>Leaves the key's proposer with something to remember.</summary>
+    private KeyProposer Use(string key)
+    {
+        var proposer = _table.GetOrCreate(Key.FromText(key));
+        proposer.State.OnPromiseSeen(new(1, 1));
+        _table.OnIdle(proposer);
+        return proposer;
+    }
 
     private void Scan(string prefix, int keys)
     {
@@ -76,7 +99,7 @@ public sealed class KeyProposerTableTests : IAsyncLifetime
 
     private KeyProposer EnqueueOverdueRead(string key)
     {
-        var proposer = Use(key);
+        var proposer = _table.GetOrCreate(Key.FromText(key));
         var read = new RunningOperation(_host.Node.Members.Current, new ReadKey(Key.FromText(key), null), Deadline: default, Trace: null);
         proposer.Enqueue(new(read, _host.Node));
         return proposer;

@@ -21,7 +21,10 @@ public partial class LayerTests
     private static readonly Dictionary<string, string[]> Layers = new(StringComparer.Ordinal)
     {
         ["DaprDynamo.Core"] =
-            ["Invariants", "Ring", "Versioning", "Membership", "Recovery", "Merkle", "Quorum", "Patching", "Paxos", "Transactions"],
+        [
+            "Invariants", "Ring", "Caching", "Versioning", "Membership", "Recovery", "Merkle", "Quorum", "Patching", "Paxos",
+            "Transactions",
+        ],
         ["DaprDynamo.Cluster"] =
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",

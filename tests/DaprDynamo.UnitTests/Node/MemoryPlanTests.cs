@@ -13,6 +13,8 @@ public sealed class MemoryPlanTests
     [InlineData(64)]
     [InlineData(128)]
     [InlineData(512)]
+    [InlineData(1024)]
+    [InlineData(2200)]
     [InlineData(16 * 1024)]
     public void Shares_add_up_to_less_than_the_heap(long heapMiB)
     {
@@ -39,7 +41,7 @@ public sealed class MemoryPlanTests
 
     [Theory]
     [InlineData(128, 8, 4)]
-    [InlineData(512, 32, 16)]
+    [InlineData(1024, 32, 16)]
     [InlineData(16 * 1024, 64, 32)]
     public void Change_log_and_small_records_follow_the_heap(long heapMiB, long changeLogMiB, int smallRecordKiB)
     {
@@ -48,6 +50,20 @@ public sealed class MemoryPlanTests
         Assert.Equal(changeLogMiB * MiB, plan.CreateWatchLimits().LogSizeBytes);
         Assert.Equal(smallRecordKiB * 1024, plan.CreateCapacityLimits(new NodeOptions().MaxConcurrentRequests).MaxSmallRecordSizeBytes);
     }
+
+    [Theory]
+    [InlineData(128, 8)]
+    [InlineData(1024, 432)]
+    [InlineData(16 * 1024, 1024)]
+    public void Record_cache_gets_most_of_any_further_memory(long heapMiB, long cacheMiB) =>
+        Assert.Equal(cacheMiB * MiB, new MemoryPlan(heapMiB * MiB)[MemoryUse.RecordCache]);
+
+    [Fact]
+    public void No_share_shrinks_when_the_heap_grows() => Assert.All(Enum.GetValues<MemoryUse>(), use =>
+    {
+        var shares = Enumerable.Range(1, 200).Select(step => new MemoryPlan(step * 64 * MiB)[use]).ToList();
+        Assert.Equal(shares.Order(), shares);
+    });
 
     /// <summary>The simulator tests the engine's defaults, so a large node must run with them.</summary>
     [Fact]

@@ -9,7 +9,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage;
 
 /// <summary>
-/// Tests which reads of a store come from its cache. The store has no write-ahead log, so every other read decodes a new object.
+/// Tests which reads of a store come from its cache. The store has no write-ahead log, so every other read searches the database.
 /// </summary>
 public sealed class CacheAdmissionTests : IDisposable
 {
@@ -23,16 +23,14 @@ public sealed class CacheAdmissionTests : IDisposable
     public async Task Record_is_cached_by_its_second_read_and_then_follows_writes()
     {
         await using var store = await OpenAsync();
-        var created = await store.ChangeAsync(Key("k"), Write("old"), None);
+        await store.ChangeAsync(Key("k"), Write("old"), None);
 
-        var first = await store.ReadAsync(Key("k"), None);
-        var second = await store.ReadAsync(Key("k"), None);
-        Assert.NotSame(created, first);
-        Assert.NotSame(first, second);
-        Assert.Same(second, await store.ReadAsync(Key("k"), None));
+        Assert.Equal(("old", IsHit: false), await ReadRecordAsync(store));
+        Assert.Equal(("old", IsHit: false), await ReadRecordAsync(store));
+        Assert.Equal(("old", IsHit: true), await ReadRecordAsync(store));
 
-        var written = await store.ChangeAsync(Key("k"), Write("new"), None);
-        Assert.Same(written, await store.ReadAsync(Key("k"), None));
+        await store.ChangeAsync(Key("k"), Write("new"), None);
+        Assert.Equal(("new", IsHit: true), await ReadRecordAsync(store));
     }
 
     [Fact]
@@ -44,11 +42,9 @@ public sealed class CacheAdmissionTests : IDisposable
         }
 
         await using var store = await OpenAsync();
-        await store.ReadRegisterAsync(Key("k"), None);
-        var second = await store.ReadRegisterAsync(Key("k"), None);
 
-        Assert.Equal("r", Text(second));
-        Assert.Same(second, await store.ReadRegisterAsync(Key("k"), None));
+        Assert.Equal(("r", IsHit: false), await ReadRegisterAsync(store));
+        Assert.Equal(("r", IsHit: true), await ReadRegisterAsync(store));
     }
 
     [Fact]
@@ -56,10 +52,26 @@ public sealed class CacheAdmissionTests : IDisposable
     {
         await using var store = await OpenAsync();
 
-        var written = await store.ChangeRegisterAsync(Key("k"), _ => new StoredKey(Record("v"), Register("r")), None);
+        await store.ChangeRegisterAsync(Key("k"), _ => new StoredKey(Record("v"), Register("r")), None);
 
-        Assert.Same(written.Register, await store.ReadRegisterAsync(Key("k"), None));
-        Assert.Same(written.Record, await store.ReadAsync(Key("k"), None));
+        Assert.Equal(("r", IsHit: true), await ReadRegisterAsync(store));
+        Assert.Equal(("v", IsHit: true), await ReadRecordAsync(store));
+    }
+
+    private static Task<(string? Text, bool IsHit)> ReadRecordAsync(SqliteRecordStore store) =>
+        CountAsync(store, async () => Value(await store.ReadAsync(Key("k"), None)));
+
+    private static Task<(string? Text, bool IsHit)> ReadRegisterAsync(SqliteRecordStore store) =>
+        CountAsync(store, async () => Text(await store.ReadRegisterAsync(Key("k"), None)));
+
+    private static async Task<(string? Text, bool IsHit)> CountAsync(SqliteRecordStore store, Func<Task<string?>> read)
+    {
+        var before = store.ReadCacheUsage();
+        var text = await read();
+        var after = store.ReadCacheUsage();
+        var isHit = after.HitCount > before.HitCount;
+        Assert.Equal(!isHit, after.MissCount > before.MissCount);
+        return (text, isHit);
     }
 
     private Task<SqliteRecordStore> OpenAsync() => SqliteRecordStore.OpenAsync(

@@ -22,7 +22,7 @@ public sealed class RecordCacheTests
         _cache.OnCommitted(Key("cached"), CachedKeyState.Of(record));
         _cache.OnCommitted(Key("other"), CachedKeyState.Of(record));
 
-        Assert.Same(record, _cache.Find(Key("cached"), out _).Record);
+        Assert.Equal(record, _cache.Find(Key("cached"), KeyParts.Both, out _).Record);
         Assert.False(IsCached(Key("other")));
     }
 
@@ -51,13 +51,13 @@ public sealed class RecordCacheTests
         for (var step = 0; step < 20_000; step++)
         {
             var key = Key($"key/{random.Next(200)}");
-            var cached = small.Find(key, out var writeCount);
+            var cached = small.Find(key, KeyParts.Both, out var writeCount);
             var read = committed.GetValueOrDefault(key);
-            Assert.True(!cached.IsRecordCached || ReferenceEquals(cached.Record, read));
+            Assert.True(!cached.IsRecordCached || cached.Record == read);
             hits += cached.IsRecordCached ? 1 : 0;
             if (random.Next(3) == 0)
             {
-                committed[key] = Record("v");
+                committed[key] = Record(new string('v', random.Next(300)), changedAtMs: step);
                 small.OnCommitted(key, CachedKeyState.Of(committed[key]));
             }
 
@@ -68,33 +68,74 @@ public sealed class RecordCacheTests
     }
 
     [Fact]
-    public void Removed_record_is_cached_as_absent()
+    public void Keys_that_come_and_go_leave_the_cache_small()
     {
-        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
-        _cache.OnCommitted(Key("k"), CachedKeyState.Of((StoredRecord?)null));
+        var large = new RecordCache(1024 * SizeBytes);
+        foreach (var key in Enumerable.Range(0, 50_000).Select(number => Key($"session/{number}")))
+        {
+            large.Add(key, CachedKeyState.Of(Record("v")));
+            large.OnCommitted(key, CachedKeyState.Of((StoredRecord?)null));
+        }
 
-        Assert.True(IsCached(Key("k")));
-        Assert.Null(_cache.Find(Key("k"), out _).Record);
+        Assert.InRange(large.SizeBytes, 0, SizeBytes);
+    }
+
+    [Fact]
+    public void Working_set_fits_into_twice_the_size_of_its_keys_and_values()
+    {
+        var keys = Enumerable.Range(0, 3_000).Select(number => Key($"customers/{number:D12}")).ToList();
+
+        keys.ForEach(key => _cache.Add(key, CachedKeyState.Of(Record(new string('v', 128)))));
+
+        Assert.All(keys, key => Assert.True(IsCached(key)));
+        Assert.Equal(keys.Count, _cache.HitCount);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20_000)]
+    public void Small_and_large_states_come_back_whole(int valueLength)
+    {
+        var record = Record(new string('v', valueLength), changedAtMs: 77);
+        _cache.Add(Key("k"), CachedKeyState.Of(record));
+        foreach (var register in (StoredRegister?[])[Register("r"), StoredRegister.Corrupt, null])
+        {
+            _cache.OnCommitted(Key("k"), CachedKeyState.Of(register));
+
+            var state = _cache.Find(Key("k"), KeyParts.Both, out _);
+            Assert.Equal((record, Value(record)), (state.Record, Value(state.Record)));
+            Assert.Equal((true, Text(register)), (state.IsRegisterCached, Text(state.Register)));
+        }
+    }
+
+    [Fact]
+    public void Readers_share_a_large_record()
+    {
+        var record = Record(new string('v', 20_000));
+
+        _cache.Add(Key("k"), CachedKeyState.Of(record));
+
+        Assert.Same(record, _cache.Find(Key("k"), KeyParts.Record, out _).Record);
     }
 
     [Fact]
     public void Stale_read_does_not_overwrite_a_concurrent_write()
     {
         _cache.Add(Key("k"), CachedKeyState.Of(Register("r")));
-        Assert.False(_cache.Find(Key("k"), out var writes).IsRecordCached);
+        Assert.False(_cache.Find(Key("k"), KeyParts.Both, out var writes).IsRecordCached);
         var written = Record("new");
 
         _cache.OnCommitted(Key("k"), CachedKeyState.Of(written));
         _cache.Offer(Key("k"), CachedKeyState.Of(Record("old")), writes);
 
-        Assert.Same(written, _cache.Find(Key("k"), out _).Record);
+        Assert.Equal(written, _cache.Find(Key("k"), KeyParts.Both, out _).Record);
     }
 
     [Fact]
     public void Slow_reader_cannot_cache_the_old_record_during_a_commit()
     {
         var written = CachedKeyState.Of(Record("new"));
-        _cache.Find(Key("k"), out var writes);
+        _cache.Find(Key("k"), KeyParts.Both, out var writes);
         _cache.BeginCommit(Key("k"), written);
 
         _cache.Offer(Key("k"), written, writes);
@@ -107,14 +148,14 @@ public sealed class RecordCacheTests
     public void Reader_gets_the_cached_record_until_the_commit_reaches_the_cache()
     {
         var written = CachedKeyState.Of(Record("new"));
-        _cache.Find(Key("k"), out var writes);
+        _cache.Find(Key("k"), KeyParts.Both, out var writes);
         _cache.Add(Key("k"), CachedKeyState.Of(Record("old")));
         _cache.BeginCommit(Key("k"), written);
 
         Assert.Equal("old", Value(_cache.Offer(Key("k"), written, writes).Record));
 
         _cache.OnCommitted(Key("k"), written);
-        Assert.Equal("new", Value(_cache.Find(Key("k"), out _).Record));
+        Assert.Equal("new", Value(_cache.Find(Key("k"), KeyParts.Both, out _).Record));
     }
 
     [Theory]
@@ -149,7 +190,7 @@ public sealed class RecordCacheTests
         _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
 
         Assert.True(IsCached(Key("k")));
-        Assert.Same(register, _cache.Find(Key("k"), out _).Register);
+        Assert.Equal(register.Bytes, _cache.Find(Key("k"), KeyParts.Register, out _).Register!.Bytes);
     }
 
     [Fact]
@@ -165,21 +206,7 @@ public sealed class RecordCacheTests
             Assert.True(IsCached(used));
         }
 
-        // Each cached record takes more than 600 bytes, including its key and the object overhead.
-        Assert.InRange(others.Count(IsCached), 1, SizeBytes / 600);
-    }
-
-    [Fact]
-    public void Paxos_register_counts_with_its_decoded_form_towards_the_size_limit()
-    {
-        // Each of the 16 shards has two generations, so an entry may take 800 bytes.
-        var small = new RecordCache(16 * 2 * 800);
-        small.Add(Key("k"), CachedKeyState.Of(Record("v")));
-        Assert.True(small.Find(Key("k"), out _).IsRecordCached);
-
-        small.Add(Key("k"), CachedKeyState.Of(Register("r")));
-
-        Assert.False(small.Find(Key("k"), out _).IsRecordCached);
+        Assert.InRange(_cache.SizeBytes, SizeBytes / 2, SizeBytes);
     }
 
     [Fact]
@@ -198,14 +225,14 @@ public sealed class RecordCacheTests
 
         none.Add(Key("k"), CachedKeyState.Of(Record("v")));
 
-        Assert.False(none.Find(Key("k"), out _).IsRecordCached);
+        Assert.False(none.Find(Key("k"), KeyParts.Both, out _).IsRecordCached);
     }
 
     private void Read(Key key)
     {
-        _cache.Find(key, out var writeCount);
+        _cache.Find(key, KeyParts.Both, out var writeCount);
         _cache.Offer(key, CachedKeyState.Of(Record("v")), writeCount);
     }
 
-    private bool IsCached(Key key) => _cache.Find(key, out _).IsRecordCached;
+    private bool IsCached(Key key) => _cache.Find(key, KeyParts.Both, out _).IsRecordCached;
 }
