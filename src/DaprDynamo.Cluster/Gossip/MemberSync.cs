@@ -18,6 +18,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<string> _syncedMemberIds = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _claimantIds = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
 
     /// <summary>Responds to a sync that a peer initiated.</summary>
@@ -159,14 +160,31 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
         return true;
     }
 
-    /// <summary>A node that has lost its disk, and has no seeds to ask, learns of its cluster only when a member calls it.</summary>
+    /// <summary>
+    /// A node that has lost its disk, and whose seeds have too, learns of its cluster only when the members call it. They must be as many
+    /// as this cluster has, so that one forgotten data directory stops only a lone founder.
+    /// </summary>
     private Task StopIfClaimedByOlderClusterAsync(SyncMembers request, string clusterId)
     {
+        var check = node.Members.SeedCheck ?? SeedCheck.Begin(hasCreatedCluster: false);
         var listsThisNode = request.Versions.Any(version => version.NodeId == node.SelfId);
-        return node.Members is { Options.Discovery.IsStandalone: true, SeedCheck: { OlderClusterSeeds.IsEmpty: true } check }
-            && listsThisNode && check.IsOlder(request.ClusterId, clusterId, listsThisNode)
-                ? node.Members.SetSeedCheckAsync(check with { OlderClusterSeeds = check.OlderClusterSeeds.Add(request.SenderId) })
-                : Task.CompletedTask;
+        if (!listsThisNode || !check.OlderClusterSeeds.IsEmpty || !check.IsOlder(request.ClusterId, clusterId, listsThisNode))
+        {
+            return Task.CompletedTask;
+        }
+
+        var isOutnumbered = AddClaimant(request.SenderId) >= node.Members.Current.MemberIds.Length;
+        return isOutnumbered ? node.Members.SetClaimedByAsync(request.SenderId) : Task.CompletedTask;
+    }
+
+    /// <returns>The number of claimants since this node started.</returns>
+    private int AddClaimant(string nodeId)
+    {
+        lock (_lock)
+        {
+            _ = _claimantIds.Count < MemberGossip.MaxMembers && _claimantIds.Add(nodeId);
+            return _claimantIds.Count;
+        }
     }
 
     private async Task MergeAsync(ImmutableArray<MemberRecord> received)

@@ -21,6 +21,7 @@ internal sealed class MemberTable : IMembership
     private volatile ClusterView _current;
     private volatile ClusterView _persistedView;
     private volatile SeedCheck? _seedCheck;
+    private volatile string? _claimantId;
     private SeedCheck? _persistedSeedCheck;
     private ulong _minEpoch;
     private bool _hasPublishedSettings;
@@ -92,8 +93,9 @@ internal sealed class MemberTable : IMembership
     /// The name of a node whose older cluster keeps this one from serving; null for none. A node without seeds that may create a cluster
     /// in any case serves, so that an operator can save its writes.
     /// </summary>
-    internal string? OlderClusterSeed =>
-        Options is { Discovery.IsStandalone: true, Creation: ClusterCreation.IfNoneFound } ? null : _seedCheck?.OlderClusterSeeds.Min;
+    internal string? OlderClusterSeed => Options is { Discovery.IsStandalone: true, Creation: ClusterCreation.IfNoneFound }
+        ? null
+        : _seedCheck?.OlderClusterSeeds.Min ?? _claimantId;
 
     /// <summary>Loads the membership that the previous run persisted.</summary>
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
@@ -206,6 +208,18 @@ internal sealed class MemberTable : IMembership
         await PersistOrRetryLaterAsync(_current, ClusterId!);
         return true;
     });
+
+    /// <summary>
+    /// Records that an older cluster lists this node. Only a node without seeds persists that, because any other asks its seeds at the next
+    /// start, and its operator may have changed them.
+    /// </summary>
+    internal Task SetClaimedByAsync(string nodeId)
+    {
+        _claimantId = nodeId;
+        return Options.Discovery.IsStandalone && _seedCheck is { } check
+            ? SetSeedCheckAsync(check with { OlderClusterSeeds = check.OlderClusterSeeds.Add(nodeId) })
+            : Task.CompletedTask;
+    }
 
     /// <summary>
     /// Applies a local change to this node's record, or to the record of a removed member. The callback receives the latest view and runs

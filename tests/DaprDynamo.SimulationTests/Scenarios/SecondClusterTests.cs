@@ -145,6 +145,24 @@ public class SecondClusterTests
         AssertStopped(scenario, founder);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public void Founder_and_its_joiner_stop_once_they_are_outnumbered_by_their_older_cluster(int returningCount, bool isStopped)
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(
+            new(), [FixedSeeds.None, .. Enumerable.Range(2, 4).Select(static number => SeedsOf($"node-{number}", [1]))]);
+        scenario.Cluster.Nodes.ToList().ForEach(static node => node.Creation = ClusterCreation.WithSeedMajority);
+        var (founder, members) = CreateSecondCluster(scenario);
+        var joiner = members[0];
+        joiner.LoseDisk();
+        StartAndWait(scenario, [joiner]);
+
+        StartAndWait(scenario, members.Skip(1).Take(returningCount));
+
+        Assert.All([founder, joiner], node => Assert.Equal(isStopped, scenario.Get(node).Status == OperationStatus.NotServing));
+    }
+
     [Fact]
     public void Creator_that_was_down_when_the_older_cluster_returned_never_serves()
     {
