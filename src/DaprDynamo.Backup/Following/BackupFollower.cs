@@ -87,13 +87,14 @@ internal sealed class BackupFollower(
             }
 
             await log.NoteAsync($"Continuing the chain of {store.LocationOf(full.ToString())} from {MomentText.Of(moment)}.");
-            _chain = StartChain(full, moment, position);
+            _chain = CreateChain(full);
             if (increment is not null)
             {
                 _chain.Adopt(files, increment);
             }
 
             _chain.AppendTo(last);
+            _chain.Follow(cluster.Changes, moment, position, stopping);
             _hasSaved = true;
         }
         catch (BrokenChainException broken)
@@ -194,7 +195,8 @@ internal sealed class BackupFollower(
             {
                 if (origin is { ConsistentAt: { } moment, Position: { } position })
                 {
-                    next = StartChain(BackupName.Of(origin), moment, position);
+                    next = CreateChain(BackupName.Of(origin));
+                    next.Follow(cluster.Changes, moment, position, stopping);
                 }
 
                 return openOutput(origin);
@@ -235,12 +237,7 @@ internal sealed class BackupFollower(
         }
     }
 
-    private FollowedChain StartChain(BackupName full, DateTimeOffset moment, string position)
-    {
-        var chain = new FollowedChain(store, full, options, log);
-        chain.Follow(cluster.Changes, moment, position, stopping);
-        return chain;
-    }
+    private FollowedChain CreateChain(BackupName full) => new(store, full, options, log);
 
     private async Task ReplaceChainAsync(FollowedChain? next)
     {

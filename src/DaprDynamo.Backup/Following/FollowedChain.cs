@@ -6,7 +6,7 @@ namespace DaprDynamo.Backup.Following;
 
 /// <summary>
 /// One chain of a <see cref="BackupFollower"/>. It appends increments in the background, until it ends or is disposed of. It also ends if
-/// one of its files disappears, because no later moment could be restored.
+/// one of its files disappears or changes its size, because no later moment could be restored.
 /// </summary>
 internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowOptions options, IFollowLog log)
     : IChainWriter, IAsyncDisposable
@@ -19,7 +19,9 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
 
     private readonly CancellationTokenSource _end = new(Timeout.InfiniteTimeSpan, options.Time);
     private readonly BackupArchive _archive = new(store, log.NoteAsync);
-    private readonly List<string> _fileNames = [full.ToString()];
+
+    // A size is null until the file has been listed.
+    private readonly Dictionary<string, long?> _fileSizes = new(StringComparer.Ordinal) { [full.ToString()] = null };
     private volatile BackupInfo? _last;
     private volatile string? _damage;
     private Task _verification = Task.CompletedTask;
@@ -49,7 +51,12 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
             {
                 var recorder = new ChainRecorder(source, this, options.Source) { Interval = options.Interval };
                 var failure = await recorder.RunAsync(moment, position, stopping, _end.Token);
-                await (failure is null ? CheckAsync(RequireAllFilesAsync) : Task.CompletedTask);
+                if (failure is null)
+                {
+                    await _verification;
+                    await CheckAsync(RequireAllFilesAsync);
+                }
+
                 return failure ?? _damage;
             }
             catch (OperationCanceledException) when (_end.IsCancellationRequested)
@@ -70,7 +77,11 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
     /// <param name="files">The store's listing.</param>
     internal void Adopt(IReadOnlyList<StoredFile> files, IncrementName last)
     {
-        _fileNames.AddRange(IncrementName.FindAll(files).Where(each => each.Full == full).Select(static each => each.ToString()));
+        foreach (var file in files.Where(each => IncrementName.Parse(each.Name)?.Full == full))
+        {
+            _fileSizes[file.Name] = file.SizeBytes;
+        }
+
         _verify = async () =>
         {
             await Task.Yield();
@@ -105,7 +116,7 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
             return failure.Message;
         }
 
-        _fileNames.Add(name.ToString());
+        _fileSizes[name.ToString()] = null;
         await log.PrintSavedAsync(store.LocationOf(name.ToString()), _last!, isIncrement: true);
         return null;
     }
@@ -119,7 +130,7 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
         }
 
         _intervalsSinceListing++;
-        if (_intervalsSinceListing * ListedFilesPerInterval >= _fileNames.Count)
+        if (_intervalsSinceListing * ListedFilesPerInterval >= _fileSizes.Count)
         {
             await CheckAsync(RequireAllFilesAsync);
         }
@@ -141,9 +152,17 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, FollowO
     {
         _intervalsSinceListing = 0;
         var listed = await _archive.ListAsync(full.Stem, _end.Token);
-        if (_fileNames.Except(listed.Select(static file => file.Name)).FirstOrDefault() is { } missing)
+        var sizes = listed.ToDictionary(static file => file.Name, static file => file.SizeBytes, StringComparer.Ordinal);
+        foreach (var (name, earlierSizeBytes) in _fileSizes.ToList())
         {
-            throw new BrokenChainException($"'{store.LocationOf(missing)}' is missing.", IncrementName.Parse(missing));
+            var isListed = sizes.TryGetValue(name, out var sizeBytes);
+            if (!isListed || sizeBytes != (earlierSizeBytes ?? sizeBytes))
+            {
+                var damage = isListed ? "has changed its size" : "is missing";
+                throw new BrokenChainException($"'{store.LocationOf(name)}' {damage}.", IncrementName.Parse(name));
+            }
+
+            _fileSizes[name] = sizeBytes;
         }
     }
 

@@ -78,6 +78,7 @@ internal sealed class CsvHeader
         ? null
         : "The table has the form of an export of some columns, so it would erase the other properties, the types and the expiries of "
             + "existing keys. To edit values in a table, export them without selecting columns."
+            + (_options.KeyField is not null ? $" If it is a whole export, omit {_options.Names.Key}." : "")
             + (IsForSpreadsheet ? "" : $" If its rows are whole values, set {_options.Names.Key}.");
 
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);

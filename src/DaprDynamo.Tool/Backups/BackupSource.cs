@@ -155,7 +155,10 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
 
     private async Task<Stream> SelectAsync(CancellationToken cancellationToken)
     {
-        var selector = new MomentSelector(_store!, Location, _files, terminal.WriteMessageAsync);
+        var selector = new MomentSelector(_store!, Location, _files, terminal.WriteMessageAsync)
+        {
+            SelectsOnlyChains = options.Since is not null,
+        };
         var point = await selector.SelectAsync(options.Until, cancellationToken);
         if (options.Until is not null)
         {

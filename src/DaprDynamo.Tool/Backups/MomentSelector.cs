@@ -20,6 +20,9 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
     private readonly List<StoredBackup> _backups = StoredBackup.FindAll(files);
     private readonly List<IncrementName> _increments = IncrementName.FindAll(files);
 
+    /// <summary>Whether to pass over backups that start no chain, because a standby cannot continue from or to them.</summary>
+    internal bool SelectsOnlyChains { get; init; }
+
     private string Advice => _increments.Count == 0
         ? "Name one backup. 'daprdynamo verify' shows what it contains."
         : $"Add --until, or name one file. A file that ends in {IncrementName.Extension} selects its whole chain.";
@@ -90,7 +93,7 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
     private async ValueTask<RestorePoint?> FindNewestAsync(string series, DateTimeOffset? until, CancellationToken cancellationToken)
     {
         var increment = _increments.Find(each => each.Full.Series == series && !(each.Moment > until));
-        var later = _backups.Select(static each => each.Name)
+        var later = _backups.Where(each => !SelectsOnlyChains || increment is null || each.StartsChain).Select(static each => each.Name)
             .Where(name => name.Series == series && !(name.StartedAt > until))
             .TakeWhile(name => increment is null || increment.Full.Precedes(name));
         foreach (var full in later)

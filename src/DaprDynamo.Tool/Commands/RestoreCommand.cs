@@ -87,6 +87,7 @@ internal static class RestoreCommand
                 KeepsExisting = run.ValueOf(keepExisting),
                 Salvages = run.ValueOf(salvage),
                 IsFast = run.ValueOf(fast),
+                IsChain = source.Moments.Count > 1,
                 AppliesChanges = moments.Since is not null,
             };
             if (moments.Until is { } time)
@@ -163,9 +164,10 @@ internal static class RestoreCommand
                 $"Warning: the backup was made of a degraded cluster, and may lack acknowledged writes. {string.Join(' ', warnings)}");
         }
 
-        if (backup is { NotConsistentReason: { } reason })
+        if (backup is { ConsistentAt: null })
         {
-            await terminal.WriteMessageAsync($"Warning: the backup is not of one moment, and may hold part of a transaction. {reason}");
+            await terminal.WriteMessageAsync(
+                $"Warning: the backup is not of one moment, and may hold part of a transaction. {backup.NotConsistentReason}".TrimEnd());
         }
 
         if (report.DescribeLocks(KeyText.Format) is { } locks)

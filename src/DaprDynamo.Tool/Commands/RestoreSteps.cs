@@ -39,6 +39,9 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
 
     internal bool IsFast { get; init; }
 
+    /// <summary>Whether the backup is a chain, whose newest moment may have advanced since an interrupted restore.</summary>
+    internal bool IsChain { get; init; }
+
     /// <inheritdoc cref="WriteOptions.AppliesChanges"/>
     internal bool AppliesChanges { get; init; }
 
@@ -152,7 +155,8 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
         {
             throw new ToolException(
                 $"{mixed.Describe(KeyText.Format)} Add --delete-extra to return to the saved state, --overwrite to replace only the "
-                + "backup's keys, or --keep-existing to restore only the absent ones.",
+                + "backup's keys, or --keep-existing to restore only the absent ones."
+                + (IsChain ? " To continue an interrupted restore, name the file that it has printed." : ""),
                 ExitCodes.ConditionNotMet);
         }
         catch (DaprDynamoException failure)

@@ -24,7 +24,8 @@ internal static class VerifyCommand
         var s3 = new S3Arguments();
         var command = new Command(
             "verify",
-            "Checks a backup without a cluster, and lists its moments. Exits with 1 unless it is intact, complete and consistent.")
+            "Checks a backup without a cluster, and lists its moments. Exits with 1 if it is damaged, or marked as incomplete or "
+            + "inconsistent.")
         {
             file, until, allowDegraded, allowInconsistent, s3.Endpoint, s3.Addressing,
         };

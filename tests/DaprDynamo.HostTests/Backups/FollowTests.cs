@@ -66,15 +66,18 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.True(followed.ExitCode == ExitCodes.Unavailable || (followed.ExitCode, verified.ExitCode) == (0, 0), followed.Messages);
     }
 
-    [Fact]
-    public async Task Tool_reports_no_success_for_a_chain_that_has_lost_an_increment()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Tool_reports_no_success_for_a_chain_that_has_lost_an_increment(bool leavesEmptyFile)
     {
         await FollowAsync();
         await clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1);
 
         var followed = await RunFollowerAsync(beforeStop: () =>
         {
-            File.Delete(Increments[0]);
+            Action<string> lose = leavesEmptyFile ? static path => File.WriteAllBytes(path, []) : File.Delete;
+            lose(Increments[0]);
             return clusters.FirstClient.OverwriteAsync($"{_prefix}b", 1);
         });
 
@@ -98,6 +101,19 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
 
         Assert.All(chain, path => Assert.True(File.Exists(path), path));
         Assert.Equal((2, chain.Length), (Fulls.Length, Increments.Length));
+    }
+
+    [Fact]
+    public async Task Standby_stays_on_its_chain_although_a_single_backup_is_newer()
+    {
+        await FollowAsync();
+        var first = (await RestoreAsync("--json")).ShouldSucceed().Json.GetProperty("consistentAt").GetString()!;
+        await FollowAsync(beforeStop: () => clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1));
+        (await _tool.RunAsync("backup", _tool.Folder, "--prefix", _prefix)).ShouldSucceed();
+
+        (await RestoreAsync("--since", first, "--yes")).ShouldSucceed();
+
+        Assert.Equal(1, (await clusters.SecondClient.GetAsync<int>($"{_prefix}a")).Value);
     }
 
     [Fact]
