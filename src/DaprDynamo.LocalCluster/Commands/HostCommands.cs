@@ -19,11 +19,10 @@ internal static class HostCommands
     private const string PortalName = "portal";
     private const string StateStoreName = "state-store";
 
-    // The node's settings, which --help and tab completion list. They are cached, because reading them parses XML documentation.
-    private static readonly SettingDescription[] NodeSettings = [.. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section)];
-    private static readonly SettingDescription[] PortalSettings = [.. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section)];
-    private static readonly SettingDescription[] StateStoreSettings =
-        [.. SettingDescription.OfOptions<StateStoreOptions>(StateStoreOptions.Section)];
+    // The settings that --help and tab completion list. Reading them parses XML documentation, which most calls of the tool can skip.
+    private static readonly Lazy<SettingDescription[]> NodeSettings = ReadLazily<NodeOptions>(NodeOptions.Section);
+    private static readonly Lazy<SettingDescription[]> PortalSettings = ReadLazily<PortalOptions>(PortalOptions.Section);
+    private static readonly Lazy<SettingDescription[]> StateStoreSettings = ReadLazily<StateStoreOptions>(StateStoreOptions.Section);
 
     /// <summary>Runs the node, the portal or the state store if the first argument names it.</summary>
     /// <returns>The program's exit code; null if the arguments select another command or ask for help.</returns>
@@ -36,18 +35,31 @@ internal static class HostCommands
         _ => null,
     };
 
-    internal static Command CreateNode() => Create(
-        NodeName, "Runs a single storage node. Use this command to build a cluster across several machines.", NodeSettings, CreateUrls());
+    /// <summary>Returns false if the first argument names a command that only calls a cluster.</summary>
+    internal static bool MayMentionSettings(string[] args) =>
+        args is not [[>= 'a' and <= 'z', ..] and not (NodeName or PortalName or StateStoreName or "start"), ..];
 
-    internal static Command CreatePortal()
+    /// <param name="withSettings">Whether the commands get an option for each setting.</param>
+    internal static Command[] CreateAll(bool withSettings)
     {
-        var portal = Create(PortalName, "Runs the portal of a cluster.", PortalSettings, CreateUrls());
+        var node = Create(
+            NodeName,
+            "Runs a single storage node. Use this command to build a cluster across several machines.",
+            Listed(NodeSettings),
+            CreateUrls());
+        var portal = Create(PortalName, "Runs the portal of a cluster.", Listed(PortalSettings), CreateUrls());
         portal.Add(new Option<bool>("--read-only") { Description = "Disable all changes through the portal." });
-        return portal;
+        var stateStore = Create(
+            StateStoreName,
+            "Runs the Dapr state store component 'state.daprdynamo' for this machine's sidecars.",
+            Listed(StateStoreSettings));
+        return [node, portal, stateStore];
+
+        SettingDescription[] Listed(Lazy<SettingDescription[]> settings) => withSettings ? settings.Value : [];
     }
 
-    internal static Command CreateStateStore() =>
-        Create(StateStoreName, "Runs the Dapr state store component 'state.daprdynamo' for this machine's sidecars.", StateStoreSettings);
+    private static Lazy<SettingDescription[]> ReadLazily<TOptions>(string section)
+        where TOptions : class, new() => new(() => [.. SettingDescription.OfOptions<TOptions>(section)]);
 
     private static Option<string> CreateUrls() =>
         new("--urls") { Description = "Address to listen on, such as http://127.0.0.1:5000.", HelpName = "url" };

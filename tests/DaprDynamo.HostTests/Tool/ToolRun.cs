@@ -53,6 +53,7 @@ internal sealed class ToolRun : IDisposable
     public static RootCommand CreateCommandTree() => CommandTree.Create(
         new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null },
         (_, _) => throw new NotSupportedException(),
+        withSettings: true,
         CancellationToken.None);
 
     /// <summary>Runs a command with empty standard input.</summary>
@@ -82,7 +83,8 @@ internal sealed class ToolRun : IDisposable
             IsStdoutTerminal = IsOutTerminal,
             IsStdinTerminal = IsInTerminal,
         };
-        var exitCode = await ToolCommands.RunAsync(CommandTree.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
+        var commands = CommandTree.Create(terminal, RecordStartAsync, HostCommands.MayMentionSettings(arguments), stop.Token);
+        var exitCode = await ToolCommands.RunAsync(commands, arguments, terminal);
         BinaryOutput = binaryOutput.ToArray();
         return new ToolResult(exitCode, output.ToString(), error.ToString());
     }

@@ -24,7 +24,8 @@ public class ToolPageTests
     public void Page_of_the_tool_is_up_to_date()
     {
         var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null };
-        var commands = Walk("", CommandTree.Create(terminal, (_, _) => throw new NotSupportedException(), CancellationToken.None)).ToList();
+        var root = CommandTree.Create(terminal, (_, _) => throw new NotSupportedException(), withSettings: true, CancellationToken.None);
+        var commands = Walk("", root).ToList();
         var shared = commands.SelectMany(each => each.Command.Options).Where(IsShared).DistinctBy(option => option.Name);
 
         Snapshot.AssertUpToDate("src/docs/tool.md", $"""
