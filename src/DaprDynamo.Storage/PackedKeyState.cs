@@ -24,20 +24,35 @@ internal static class PackedKeyState
 {
     private static int HeaderSizeBytes => Unsafe.SizeOf<Header>();
 
+    /// <summary>Encodes a state. The parts that it does not know are copied from an older one, without decoding them.</summary>
+    /// <param name="older">The bytes of the older state; empty for none.</param>
     /// <returns>The number of bytes written; null if they do not fit.</returns>
-    public static int? TryWrite(CachedKeyState state, Span<byte> destination)
+    public static int? TryWrite(CachedKeyState state, ReadOnlySpan<byte> older, Span<byte> destination)
     {
-        var record = state.Record is null ? default : RecordCodec.Encode(state.Record.Versions).Span;
-        var register = state.Register is null ? default : state.Register.Bytes.Span;
+        var header = older.IsEmpty ? default : MemoryMarshal.Read<Header>(older);
+        var content = older.IsEmpty ? [] : older[HeaderSizeBytes..];
+        var record = content[..header.RecordSizeBytes];
+        var register = content[header.RecordSizeBytes..];
+        if (state.IsRecordCached)
+        {
+            record = state.Record is null ? [] : RecordCodec.Encode(state.Record.Versions).Span;
+            header = header with { ActorEpoch = state.Record?.ActorEpoch ?? 0, ChangedAtMs = state.Record?.ChangedAtMs ?? 0 };
+            header = header with { Known = header.Known | KeyParts.Record };
+        }
+
+        if (state.IsRegisterCached)
+        {
+            register = state.Register is null ? [] : state.Register.Bytes.Span;
+            header = header with { HasRegister = state.Register is not null, Known = header.Known | KeyParts.Register };
+        }
+
         var sizeBytes = HeaderSizeBytes + record.Length + register.Length;
         if (sizeBytes > destination.Length)
         {
             return null;
         }
 
-        var known = (state.IsRecordCached ? KeyParts.Record : 0) | (state.IsRegisterCached ? KeyParts.Register : 0);
-        MemoryMarshal.Write(destination, new Header(
-            state.Record?.ActorEpoch ?? 0, state.Record?.ChangedAtMs ?? 0, (ushort)record.Length, known, state.Register is not null));
+        MemoryMarshal.Write(destination, header with { RecordSizeBytes = (ushort)record.Length });
         record.CopyTo(destination[HeaderSizeBytes..]);
         register.CopyTo(destination[(HeaderSizeBytes + record.Length)..]);
         return sizeBytes;

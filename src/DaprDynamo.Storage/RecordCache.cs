@@ -8,8 +8,9 @@ namespace DaprDynamo.Storage;
 /// A thread-safe cache of committed records and Paxos registers. It also caches the fact that a key has no record or no register. Small
 /// ones are held as bytes, and decoded for each reader; see <see cref="PackedCache"/>.
 /// <para>
-/// A key is admitted only when a read misses it for the second time. Imports, backups and other scans use each key once, so they
-/// neither evict the keys that are in use nor fill the memory. Registers are the exception, because every Paxos phase needs the key again.
+/// While the cache is less than half full, it admits every small value that is read or written. Otherwise a key is admitted only when a
+/// read misses it for the second time. Imports, backups and other scans use each key once, so they do not evict the keys that are in use.
+/// Registers are always admitted, because every Paxos phase needs the key again.
 /// </para>
 /// <para>
 /// A commit reaches the write-ahead log or the database before the cache. In between, reads must not go back from the new state to the old
@@ -56,9 +57,9 @@ internal sealed class RecordCache(long maxSizeBytes)
     }
 
     /// <summary>
-    /// Caches a key's state that was read after a miss, if the key is cached already, has missed recently or has a register. Caches nothing
-    /// if the state may be stale: while the key is being committed, or if its group has been written since <see cref="Find"/>
-    /// returned <paramref name="writeCount"/>.
+    /// Caches a key's state that was read after a miss, if the key is cached already or is admitted. Caches nothing if the state may be
+    /// stale: while the key is being committed, or if its group has been written since <see cref="Find"/> returned
+    /// <paramref name="writeCount"/>.
     /// </summary>
     /// <returns>The state that the reader must use: what is cached by now, completed with <paramref name="read"/>.</returns>
     public CachedKeyState Offer(Key key, CachedKeyState read, long writeCount)
@@ -66,13 +67,13 @@ internal sealed class RecordCache(long maxSizeBytes)
         var shard = ShardOf(key);
         lock (shard)
         {
-            var isRepeatedMiss = shard.Misses.Add(key);
+            var isAdmitted = shard.HasFreeSpaceFor(read) || shard.Misses.Add(key);
             var cached = shard.Find(key, KeyParts.Both);
             var state = cached.OverlayOn(read);
             var isCurrent = shard.WriteCountOf(key) == writeCount && !shard.CommittingKeys.Contains(key);
-            if (isCurrent && (isRepeatedMiss || cached.IsRecordCached || state.IsRegisterCached))
+            if (isCurrent && (isAdmitted || cached.IsRecordCached || state.IsRegisterCached))
             {
-                shard.Set(key, state);
+                shard.Overlay(key, state);
             }
 
             return state;
@@ -85,7 +86,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         var shard = ShardOf(key);
         lock (shard)
         {
-            shard.Set(key, committed.OverlayOn(shard.FindRestOf(key, committed) ?? default));
+            shard.Overlay(key, committed);
         }
     }
 
@@ -118,7 +119,7 @@ internal sealed class RecordCache(long maxSizeBytes)
     }
 
     /// <summary>
-    /// Applies a committed write to the key's entry, if it has one. Call it before the write is acknowledged, so that later reads see it.
+    /// Applies a committed write, if the key is cached or admitted. Call it before the write is acknowledged, so that later reads see it.
     /// </summary>
     public void OnCommitted(Key key, CachedKeyState written)
     {
@@ -127,20 +128,16 @@ internal sealed class RecordCache(long maxSizeBytes)
         {
             shard.CommittingKeys.Remove(key);
             shard.WriteCountOf(key)++;
-            if (shard.FindRestOf(key, written) is not { } rest)
+            if (!shard.HasFreeSpaceFor(written) && !shard.Contains(key))
             {
                 return;
             }
 
-            var state = written.OverlayOn(rest);
-            if (state is { Record: null, Register: null })
+            shard.Overlay(key, written);
+            if (written is { Record: null, Register: null } && shard.Find(key, KeyParts.Both) is { Record: null, Register: null })
             {
                 // Keys that come and go, such as sessions and locks, would otherwise fill the whole cache.
                 shard.Remove(key);
-            }
-            else
-            {
-                shard.Set(key, state);
             }
         }
     }
@@ -186,16 +183,29 @@ internal sealed class RecordCache(long maxSizeBytes)
 
         public ref long WriteCountOf(Key key) => ref _writeCounts[key.RingPosition / ShardCount % WriteCountsPerShard];
 
-        public CachedKeyState Find(Key key, KeyParts wanted) => FindEntry(key, wanted) ?? default;
+        public bool HasFreeSpaceFor(CachedKeyState state) =>
+            state is { HasValue: true, SizeBytes: < PackedCache.MaxValueSizeBytes / 2 } && SizeBytes < maxSizeBytes / 2;
 
-        /// <summary>Returns the cached parts that a newer state does not replace; null if the key has no entry.</summary>
-        public CachedKeyState? FindRestOf(Key key, CachedKeyState newer) =>
-            FindEntry(key, (newer.IsRecordCached ? 0 : KeyParts.Record) | (newer.IsRegisterCached ? 0 : KeyParts.Register));
+        public bool Contains(Key key) => _entries.TryGet(key, out _, out _);
 
-        /// <summary>Replaces a key's entry. A large state stays an object, so that its readers share the values without a copy.</summary>
-        public void Set(Key key, CachedKeyState state) => _ = PackedKeyState.TryWrite(state, _buffer) is { } sizeBytes
-            ? _entries.TrySet(key, _buffer.AsSpan(0, sizeBytes))
-            : _entries.TrySet(key, [], (state, ObjectsSizeBytes + state.SizeBytes));
+        public CachedKeyState Find(Key key, KeyParts wanted) => _entries.TryGet(key, out var bytes, out var attachment)
+            ? attachment as CachedKeyState? ?? PackedKeyState.Read(bytes, wanted)
+            : default;
+
+        /// <summary>Replaces the parts that a state knows. A large one stays an object, so that its readers share the values.</summary>
+        public void Overlay(Key key, CachedKeyState newer)
+        {
+            _ = _entries.TryGet(key, out var olderBytes, out var attachment);
+            var state = newer.OverlayOn(attachment as CachedKeyState? ?? default);
+            if (PackedKeyState.TryWrite(state, olderBytes, _buffer) is { } sizeBytes)
+            {
+                _ = _entries.TrySet(key, _buffer.AsSpan(0, sizeBytes));
+                return;
+            }
+
+            var large = state.OverlayOn(Find(key, KeyParts.Both));
+            _ = _entries.TrySet(key, [], (large, ObjectsSizeBytes + large.SizeBytes));
+        }
 
         public void Remove(Key key) => _entries.Remove(key);
 
@@ -208,9 +218,5 @@ internal sealed class RecordCache(long maxSizeBytes)
 
             _entries = new(maxSizeBytes);
         }
-
-        private CachedKeyState? FindEntry(Key key, KeyParts wanted) => _entries.TryGet(key, out var bytes, out var attachment)
-            ? attachment as CachedKeyState? ?? PackedKeyState.Read(bytes, wanted)
-            : null;
     }
 }

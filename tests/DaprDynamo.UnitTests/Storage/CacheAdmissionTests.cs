@@ -20,14 +20,15 @@ public sealed class CacheAdmissionTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Record_is_cached_by_its_second_read_and_then_follows_writes()
+    public async Task Large_record_is_cached_by_its_second_read_and_then_follows_writes()
     {
         await using var store = await OpenAsync();
-        await store.ChangeAsync(Key("k"), Write("old"), None);
+        var old = new string('v', 20_000);
+        await store.ChangeAsync(Key("k"), Write(old), None);
 
-        Assert.Equal(("old", IsHit: false), await ReadRecordAsync(store));
-        Assert.Equal(("old", IsHit: false), await ReadRecordAsync(store));
-        Assert.Equal(("old", IsHit: true), await ReadRecordAsync(store));
+        Assert.Equal((old, IsHit: false), await ReadRecordAsync(store));
+        Assert.Equal((old, IsHit: false), await ReadRecordAsync(store));
+        Assert.Equal((old, IsHit: true), await ReadRecordAsync(store));
 
         await store.ChangeAsync(Key("k"), Write("new"), None);
         Assert.Equal(("new", IsHit: true), await ReadRecordAsync(store));

@@ -14,8 +14,19 @@ public sealed class RecordCacheTests
     private readonly RecordCache _cache = new(SizeBytes);
 
     [Fact]
-    public void Write_updates_a_cached_key_and_admits_no_other()
+    public void First_use_admits_a_small_value_while_there_is_free_space()
     {
+        _cache.OnCommitted(Key("written"), CachedKeyState.Of(Record("v")));
+        _cache.OnCommitted(Key("large"), CachedKeyState.Of(Record(new string('v', 20_000))));
+        Read(Key("read"));
+
+        Assert.Equal((true, true, false), (IsCached(Key("written")), IsCached(Key("read")), IsCached(Key("large"))));
+    }
+
+    [Fact]
+    public void Write_to_a_half_full_cache_updates_a_cached_key_and_admits_no_other()
+    {
+        Scan();
         var record = Record("new");
         _cache.Add(Key("cached"), CachedKeyState.Of(Record("old")));
 
@@ -31,12 +42,11 @@ public sealed class RecordCacheTests
     {
         Read(Key("used"));
         Read(Key("used"));
-        var scanned = Enumerable.Range(0, 20_000).Select(number => Key($"scanned/{number}")).ToList();
 
-        scanned.ForEach(Read);
+        Scan();
 
         Assert.True(IsCached(Key("used")));
-        Assert.InRange(scanned.Count(IsCached), 0, 5);
+        Assert.InRange(_cache.SizeBytes, 0, SizeBytes * 6 / 10);
     }
 
     [Theory]
@@ -227,6 +237,8 @@ public sealed class RecordCacheTests
 
         Assert.False(none.Find(Key("k"), KeyParts.Both, out _).IsRecordCached);
     }
+
+    private void Scan() => Enumerable.Range(0, 20_000).Select(number => Key($"scanned/{number}")).ToList().ForEach(Read);
 
     private void Read(Key key)
     {
