@@ -26,6 +26,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private readonly OrderedTable<Key, StoredRegister>?[] _registers;
     private readonly MemoryPartitionIndex[] _indexes;
     private readonly SortedKeys _liveKeys = new();
+    private readonly ExpiredRanges _expiredRanges = new();
     private readonly Dictionary<string, byte[]> _metadata = new(StringComparer.Ordinal);
     private RecordCounts _recordCounts = RecordCounts.None;
     private long _sizeBytes;
@@ -129,9 +130,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         KeyScanner.Validate(query, _space);
-        return RunLocked(
-            () => KeyScanner.Scan(query, _space, _liveKeys.Enumerate(query.Range).Select(ToListedKey)),
-            cancellationToken);
+        return RunLocked(() => ScanKeys(query), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -198,6 +197,12 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static List<KeyValuePair<Key, T>> ReadPage<T>(OrderedTable<Key, T>? table, Key? after, int limit)
         where T : class => (after is null ? table?.FirstPage(limit) : table?.PageAfter(after, limit)) ?? [];
 
+    private KeyScan ScanKeys(KeyScanQuery query)
+    {
+        using var unexpired = _expiredRanges.BeginScan(query, index: _liveKeys);
+        return KeyScanner.Scan(query, _space, unexpired.Enumerate(range => _liveKeys.Enumerate(range).Select(ToListedKey)));
+    }
+
     private ListedKey ToListedKey(Key key)
     {
         var record = _partitions[_space.PartitionOf(key)]!.Find(key)!;
@@ -217,6 +222,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
         _indexes[partition].Apply(key, before, after);
+        _expiredRanges.OnWritten(key, CachedKeyState.Of(after.Record));
         var isLive = after.Record is { Versions.IsLive: true };
         var wasLive = before.Record is { Versions.IsLive: true };
         if (isLive != wasLive)

@@ -171,7 +171,8 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, overload, pages, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
-    RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes), RangesRun.CreateCommand(manyKeys, baseline),
+    RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes),
+    RangesRun.CreateCommand(threeNodes, manyKeys, baseline),
     ActorsRun.CreateCommand(), FairnessRun.CreateCommand(), CallersRun.CreateCommand(threeNodes, roundSeconds),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -17,4 +18,7 @@ public sealed record KeyScanQuery(ImmutableArray<int> Partitions, ScanRange Rang
 
     /// <summary>Keys whose values have all expired by this time, in Unix milliseconds, are skipped; 0 skips none.</summary>
     public long ExpiredUpToMs { get; init; }
+
+    /// <summary>Returns whether all values of a key have expired by <see cref="ExpiredUpToMs"/>.</summary>
+    public bool HasExpired(ListedKey listed) => listed.ExpiresAtMs != 0 && listed.ExpiresAtMs <= ExpiredUpToMs;
 }

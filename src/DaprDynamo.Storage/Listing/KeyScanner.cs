@@ -45,8 +45,7 @@ internal static class KeyScanner
                 continue;
             }
 
-            var hasExpired = listed.ExpiresAtMs != 0 && listed.ExpiresAtMs <= query.ExpiredUpToMs;
-            if (listed.SiblingCount > 0 && !hasExpired && isRequested[space.PartitionOf(listed.Key)])
+            if (listed.SiblingCount > 0 && !query.HasExpired(listed) && isRequested[space.PartitionOf(listed.Key)])
             {
                 keys.Add(listed);
             }

@@ -30,7 +30,7 @@ internal sealed class StoredKeyScanner(
         var indexFault = indexHealth.Fault;
         if (migration.HasLiveKeys)
         {
-            var scan = await readers.ReadAsync(session => ScanIndex(session, query), cancellationToken).ConfigureAwait(false);
+            var scan = await readers.ReadAsync(session => ScanIndex(session, query, indexFault), cancellationToken).ConfigureAwait(false);
 
             // Discard the result even if another thread has found the corruption, because the scan may have read the empty replacement.
             if (scan is not null && !indexFault.IsCompleted)
@@ -43,8 +43,10 @@ internal sealed class StoredKeyScanner(
     }
 
     /// <returns>Null if the index is corrupt or incomplete.</returns>
-    private KeyScan? ScanIndex(ReadSession session, KeyScanQuery query)
+    private KeyScan? ScanIndex(ReadSession session, KeyScanQuery query, Task indexFault)
     {
+        using var unexpired = log.ExpiredRanges.BeginScan(query, index: indexFault);
+
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
         if (!migration.HasLiveKeys)
@@ -53,10 +55,10 @@ internal sealed class StoredKeyScanner(
             return null;
         }
 
-        var stored = session.LiveKeys.Enumerate(query.Range);
         var deleted = new List<Key>();
+        var candidates = unexpired.Enumerate(range => OverlayAll(newestFirst, session.LiveKeys.Enumerate(range), range, deleted));
         KeyScan? scan = null;
-        indexHealth.GuardRead(() => scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, stored, query.Range, deleted)));
+        indexHealth.GuardRead(() => scan = KeyScanner.Scan(query, space, candidates));
         if (scan is not null && deleted.Count >= MinDeletedKeysPerRemoval)
         {
             _ = RemoveFromIndexAsync(deleted);

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
+using DaprDynamo.Storage.Memory;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Storage.Log;
@@ -76,6 +77,9 @@ internal sealed class WriteAheadLog
         _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
     }
 
+    /// <summary>The key ranges that listings may skip. Every commit passes through this class, which keeps them valid.</summary>
+    public ExpiredRanges ExpiredRanges { get; } = new();
+
     /// <summary>The size of the log files, in bytes.</summary>
     public long SizeBytes => _files.SizeBytes;
 
@@ -126,11 +130,19 @@ internal sealed class WriteAheadLog
             throw failure;
         }
 
-        var isLogged = TryAppend(changes);
-        if (!isLogged)
+        ExpiredRanges.BeginCommit(changes.Keys);
+        try
         {
-            FlushAll();
-            Wait(_databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
+            var isLogged = TryAppend(changes);
+            if (!isLogged)
+            {
+                FlushAll();
+                Wait(_databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
+            }
+        }
+        finally
+        {
+            ExpiredRanges.EndCommit();
         }
     }
 

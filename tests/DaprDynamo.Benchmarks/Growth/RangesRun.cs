@@ -20,19 +20,19 @@ internal static class RangesRun
 
     private static readonly TimeSpan TurnDuration = TimeSpan.FromSeconds(1);
 
-    internal static Command CreateCommand(Option<int> keys, Option<string?> baseline)
+    internal static Command CreateCommand(Option<int> nodes, Option<int> keys, Option<string?> baseline)
     {
         Command command = new("ranges", "Compare the first and the last keys of a list, and a page of values with a batch of gets")
         {
-            keys, baseline,
+            nodes, keys, baseline,
         };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(keys), parsed.GetValue(baseline)));
+        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(nodes), parsed.GetValue(keys), parsed.GetValue(baseline)));
         return command;
     }
 
-    private static async Task RunAsync(int keyCount, string? baselineFolder)
+    private static async Task RunAsync(int nodeCount, int keyCount, string? baselineFolder)
     {
-        var options = new LoadedClusterOptions(Nodes: 3, keyCount, Connections: 32, ValueSizeBytes: 128, CacheFolder: null);
+        var options = new LoadedClusterOptions(nodeCount, keyCount, Connections: 32, ValueSizeBytes: 128, CacheFolder: null);
         await using var current = await LoadedCluster.StartAsync(options, NodeClusterOptions.CurrentNodeProgram[0]);
         await using var baseline = baselineFolder is null
             ? null

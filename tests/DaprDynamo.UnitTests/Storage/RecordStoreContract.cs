@@ -279,6 +279,52 @@ public abstract class RecordStoreContract : IAsyncLifetime
         Assert.Equal((1, null), (second.SkippedCount, second.ScannedUpTo));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Scan_seeks_past_the_expired_keys_that_earlier_scans_have_read(bool isReversed)
+    {
+        await using var store = await OpenAsync(OnePartition);
+        await store.ChangeAllAsync(Numbered("k/", 1000), _ => RecordWithExpiries(5_000));
+        await store.ChangeAllAsync([Key("a"), Key("z")], Write("v"));
+        var query = new KeyScanQuery([0], new() { IsReversed = isReversed }, Limit: 10) { MaxScannedKeys = 100, ExpiredUpToMs = 5_000 };
+        await store.ScanAllAsync(query);
+
+        // Neither reaping nor a repair of an expired value makes a key listable.
+        await store.ChangeAsync(Key("k/00300"), _ => null, None);
+        await store.ChangeAsync(Key("k/00600"), _ => RecordWithExpiries(4_000, 5_000), None);
+        var scan = await store.ScanKeysAsync(query, None);
+
+        // The scan reads the first key of the range. A seek in the key index also returns the last.
+        Assert.Equal((2, null), (scan.Keys.Count, scan.ScannedUpTo));
+        Assert.InRange(scan.SkippedCount, 1, 2);
+    }
+
+    [Fact]
+    public async Task Scans_agree_with_the_records_while_keys_are_renewed_and_time_moves_both_ways()
+    {
+        var space = new PartitionSpace(4);
+        await using var store = await OpenAsync(space);
+        var random = new Random(TestSeed.Value);
+        var keys = Numbered("k/", 1000).ToArray();
+        await store.ChangeAllAsync(keys.Where((_, index) => index % 10 > 0), _ => RecordWithExpiries(5_000));
+        RecordChange[] changes =
+            [_ => RecordWithExpiries(0), _ => RecordWithExpiries(5_000), _ => RecordWithExpiries(6_000), _ => Tombstone(), _ => null];
+        for (var round = 0; round < 150; round++)
+        {
+            await store.ChangeAsync(keys[random.Next(50) * 20], changes[random.Next(changes.Length)], None);
+            var range = new ScanRange(After: MaybeKey()) { Start = MaybeKey(), End = MaybeKey(), IsReversed = random.Next(2) == 0 };
+            var nowMs = random.GetItems<long>([0, 5_000, 6_000, 6_000], 1)[0];
+            var query = new KeyScanQuery([0, 2, 3], range, Limit: 50) { MaxScannedKeys = random.Next(50, 500), ExpiredUpToMs = nowMs };
+            var expected = (await store.ListFromRecordsAsync(space)).Where(listed => space.PartitionOf(listed.Key) != 1
+                && range.Contains(listed.Key) && (listed.ExpiresAtMs == 0 || listed.ExpiresAtMs > nowMs));
+
+            Assert.Equal(range.IsReversed ? expected.Reverse() : expected, await store.ScanAllAsync(query));
+        }
+
+        Key? MaybeKey() => random.Next(4) == 0 ? keys[random.Next(keys.Length)] : null;
+    }
+
     [Fact]
     public async Task Scans_agree_with_the_records_after_random_changes()
     {
