@@ -3,52 +3,54 @@ using DaprDynamo.Cluster.Messages;
 namespace DaprDynamo.Cluster.Diagnostics;
 
 /// <summary>
-/// Traces one operation from its start to the response. The trace references the client's value and the key's record. To avoid retaining
-/// those, an observer should copy what it needs immediately and keep only <see cref="Calls"/>.
+/// Traces one operation from its start to the response. It is a value, so that an operation whose trace the observer does not keep
+/// allocates none. It references the client's value and the key's record. To avoid retaining those, an observer should copy what it needs
+/// immediately and keep only <see cref="Calls"/>.
 /// </summary>
-public sealed class OperationTrace
+public readonly record struct OperationTrace
 {
     private readonly IOperationObserver _observer;
     private readonly TimeProvider _time;
     private readonly long _startedAt;
 
-    private OperationTrace(IOperationObserver observer, KeyOperation operation, bool isForwarded, bool recordsCalls, TimeProvider time)
+    private OperationTrace(IOperationObserver observer, KeyOperation operation, bool recordsCalls, TimeProvider time)
     {
         _observer = observer;
         _time = time;
         _startedAt = time.GetTimestamp();
         Operation = operation;
-        IsForwarded = isForwarded;
-        StartedAt = time.GetUtcNow();
-        Calls = new TracedCalls(time, _startedAt, recordsCalls);
+
+        // Only an operation that turns out to be slow is kept without its calls, and its wait for a proposer is the usual reason.
+        var mayWaitForProposer = operation.MayUseProposer || !operation.IsRead;
+        Calls = recordsCalls || mayWaitForProposer ? new TracedCalls(time, _startedAt, recordsCalls) : null;
     }
 
     /// <summary>The client's operation.</summary>
     public KeyOperation Operation { get; }
 
     /// <summary>Whether the trace is that of a transaction. <see cref="Operation"/> then only stands for it, on its anchor.</summary>
-    public bool IsTransaction { get; internal set; }
+    public bool IsTransaction { get; internal init; }
 
     /// <summary>Whether another node forwarded the operation to this one.</summary>
-    public bool IsForwarded { get; }
+    public bool IsForwarded { get; private init; }
 
     /// <summary>When the operation started, by the node's wall clock.</summary>
-    public DateTimeOffset StartedAt { get; }
+    public DateTimeOffset StartedAt => _time.GetUtcNow() - _time.GetElapsedTime(_startedAt);
 
-    /// <summary>The requests that the operation sent to members.</summary>
-    public TracedCalls Calls { get; }
+    /// <summary>The requests that the operation sent to members, and its wait for a proposer; null if neither is recorded.</summary>
+    public TracedCalls? Calls { get; }
 
     /// <summary>The result; null while the operation is running, or if it ended with a <see cref="Failure"/>.</summary>
-    public OperationResult? Result { get; private set; }
+    public OperationResult? Result { get; private init; }
 
     /// <summary>
     /// The exception that ended the operation, such as <see cref="OperationCanceledException"/> if the client cancelled it; otherwise
     /// null.
     /// </summary>
-    public Exception? Failure { get; private set; }
+    public Exception? Failure { get; private init; }
 
     /// <summary>The time from the start of the operation to its result or failure.</summary>
-    public TimeSpan Duration { get; private set; }
+    public TimeSpan Duration { get; private init; }
 
     /// <summary>Starts to trace an operation.</summary>
     /// <param name="observer">Receives the completed trace; null if tracing is disabled.</param>
@@ -67,31 +69,17 @@ public sealed class OperationTrace
         }
 
         var recordsCalls = mayRecordCalls && observer.ShouldRecordCalls();
-        return new OperationTrace(observer, operation, isForwarded, recordsCalls, time);
+        return new OperationTrace(observer, operation, recordsCalls, time) { IsForwarded = isForwarded };
     }
 
-    /// <summary>Ends the trace with a result, and notifies the observer.</summary>
+    /// <summary>Notifies the observer that the operation has a result.</summary>
     internal void Complete(OperationResult result) => End(result, failure: null);
 
-    /// <summary>Ends the trace with an exception, and notifies the observer.</summary>
+    /// <summary>Notifies the observer that the operation has thrown.</summary>
     internal void Fail(Exception failure) => End(result: null, failure);
 
-    /// <summary>Records the start of a call to a member.</summary>
-    /// <param name="nodeId">The member that is called. For a local write, it is the coordinator itself.</param>
-    /// <param name="kind">The purpose of the call.</param>
-    /// <param name="fallbackForId">The replica for which the member acts as fallback; null if the member is a replica.</param>
-    /// <param name="isHedge">Whether the call is made because another member is slow.</param>
-    /// <returns>An object to dispose of when the call ends; null if this trace does not record calls.</returns>
-    internal InFlightCall? BeginCall(string nodeId, CallKind kind, string? fallbackForId = null, bool isHedge = false) =>
-        Calls.Begin(nodeId, kind, fallbackForId, isHedge);
-
-    private void End(OperationResult? result, Exception? failure)
-    {
-        Result = result;
-        Failure = failure;
-        Duration = _time.GetElapsedTime(_startedAt);
-        _observer.OnCompleted(this);
-    }
+    private void End(OperationResult? result, Exception? failure) =>
+        _observer.OnCompleted(this with { Result = result, Failure = failure, Duration = _time.GetElapsedTime(_startedAt) });
 
     /// <summary>A call in flight. Disposing of it records its duration and outcome.</summary>
     internal sealed class InFlightCall(TracedCalls calls, int index) : IDisposable

@@ -15,7 +15,7 @@ public sealed class TracedCalls
     private readonly TimeProvider _time;
     private readonly long _startedAt;
 
-    // Also the lock. It is null while nothing is recorded, as for most operations of a batch.
+    // Also the lock. It is null if only the wait for a proposer is recorded.
     private readonly List<TracedCall>? _calls;
     private int _inFlightCallCount;
 
@@ -64,7 +64,14 @@ public sealed class TracedCalls
         BatchedWith = batchedWith;
     }
 
-    internal OperationTrace.InFlightCall? Begin(string nodeId, CallKind kind, string? fallbackForId, bool isHedge, PaxosPhase? phase = null)
+    /// <summary>Records the start of a call to a member.</summary>
+    /// <param name="nodeId">The member that is called. For a local write, it is the coordinator itself.</param>
+    /// <param name="kind">The purpose of the call.</param>
+    /// <param name="fallbackForId">The replica for which the member acts as fallback; null if the member is a replica.</param>
+    /// <param name="isHedge">Whether the call is made because another member is slow.</param>
+    /// <returns>An object to dispose of when the call ends; null if calls are not recorded.</returns>
+    internal OperationTrace.InFlightCall? Begin(
+        string nodeId, CallKind kind, string? fallbackForId = null, bool isHedge = false, PaxosPhase? phase = null)
     {
         if (_calls is null)
         {

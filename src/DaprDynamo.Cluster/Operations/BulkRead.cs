@@ -32,7 +32,7 @@ internal sealed record BulkReadServices(
 internal sealed class BulkRead(BulkReadServices services, ClusterView view, BatchResults results, Deadline deadline, bool isStrong)
 {
     private readonly List<Read> _reads = [];
-    private readonly Func<string, bool> _isSuspect = services.Detector.IsSuspect;
+    private readonly Func<string, bool> _isAvoided = services.Replicas.IsAvoidedByReads;
     private OperationTrace? _traceOfCalls;
 
     private NodeContext Node => services.Node;
@@ -75,7 +75,7 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         var quorum = view.Settings.Quorum;
         var required = Math.Min(quorum.EffectiveQuorum(operation.Quorum, quorum.ReadQuorum), replicaIds.Length);
         var askedIds = isStrong ? replicaIds : [.. CollectionsMarshal.AsSpan(services.Replicas.OrderForRead(replicaIds))[..required]];
-        if (results.IsLeftOut(index) || askedIds.Any(_isSuspect))
+        if (results.IsLeftOut(index) || askedIds.Any(_isAvoided))
         {
             return;
         }
@@ -132,7 +132,7 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         var unanswered = Enumerable.Range(0, reads.Count).ToList();
         for (var answeredCount = 1; answeredCount > 0 && unanswered.Count > 0;)
         {
-            var call = _traceOfCalls?.BeginCall(nodeId, CallKind.Read);
+            var call = _traceOfCalls?.Calls?.Begin(nodeId, CallKind.Read);
             var sent = SendOnceAsync(nodeId, [.. unanswered.Select(index => results.Operations[reads[index].Index])]);
             var parts = ResponseBundle.Split(await (call?.AwaitAndRecordAsync(sent) ?? sent), unanswered.Count);
             for (var i = 0; i < unanswered.Count; i++)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -29,7 +30,7 @@ internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas
             return new(failure, Task.FromResult<PeerResponse>(failure));
         }
 
-        var call = operation.Trace?.BeginCall(nodeId, CallKind.Coordinate);
+        var call = operation.Calls?.Begin(nodeId, CallKind.Coordinate);
         var maxSizeBytes = operation.Operation.MayReturnValues ? memory.LimitFor(operation.RecordSizeBytes) : 0;
         var sent = replicas.CoordinateAsync(
             operation.View, nodeId, operation.Operation, maxSizeBytes, operation.Deadline, cancellationToken, operation.Bundler);
@@ -39,6 +40,12 @@ internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas
 
     /// <inheritdoc cref="ReplicaClient.IsOverdue"/>
     internal bool IsOverdue(string nodeId) => nodeId != node.SelfId && replicas.IsOverdue(nodeId);
+
+    /// <summary>Moves the proposers that have probably frozen to the end; see <see cref="ReplicaClient.IsAvoidedByReads"/>.</summary>
+    internal ImmutableArray<string> OrderForRead(ImmutableArray<string> proposerIds) =>
+        proposerIds is [var first, ..] && replicas.IsAvoidedByReads(first)
+            ? [.. proposerIds.OrderBy(replicas.IsAvoidedByReads)]
+            : proposerIds;
 
     /// <summary>Pings the key's suspected replicas, and waits until one responds or all have failed.</summary>
     internal Task WaitForAnyReplicaAsync(RunningOperation operation) =>

@@ -145,7 +145,7 @@ internal sealed class OperationRouter(
 
         // The link is added only now, because the observer recognizes the requested operation by its identity.
         var linked = origin.Link is null ? requested : (WriteKey)requested with { Link = origin.Link };
-        var operation = new RunningOperation(viewLease.View, linked, deadline, trace) { Bundler = origin.Bundler };
+        var operation = new RunningOperation(viewLease.View, linked, deadline, trace?.Calls) { Bundler = origin.Bundler };
         try
         {
             var attempt = await AttemptAsync(operation, origin, cancellationToken);

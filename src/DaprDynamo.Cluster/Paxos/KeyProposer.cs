@@ -287,7 +287,7 @@ internal sealed class KeyProposer
 
         foreach (var queued in operations)
         {
-            queued.Operation.Trace?.Calls.NoteDequeued(queued.HasWaited, batchedWith: operations.Count - 1);
+            queued.Operation.Calls?.NoteDequeued(queued.HasWaited, batchedWith: operations.Count - 1);
             var hasMemory = queued.TryReclaimMemory();
             if (!hasMemory)
             {

@@ -134,7 +134,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         {
             deadline = deadline.Max(queued.Operation.Deadline);
             readLimitBytes = Math.Max(readLimitBytes, queued.MaxRecordSizeBytes);
-            traces = queued.Operation.Trace?.Calls is { IsRecording: true } calls ? traces.Add(calls) : traces;
+            traces = queued.Operation.Calls is { IsRecording: true } calls ? traces.Add(calls) : traces;
         }
 
         AttemptCount++;

@@ -51,7 +51,7 @@ internal sealed class Proposer(ProposerServices services, Random random)
     internal async Task<bool> RecoverAsync(Key key, Deadline deadline)
     {
         var node = services.Node;
-        var read = new RunningOperation(node.Members.Current, new ReadKey(key, null) { IsLinearizable = true }, deadline, Trace: null);
+        var read = new RunningOperation(node.Members.Current, new ReadKey(key, null) { IsLinearizable = true }, deadline, Calls: null);
         return await Enqueue(new(read, node, isRecovery: true)) is OperationResult { IsFinal: true };
     }
 

@@ -57,7 +57,7 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors, Fai
     {
         var context = new RoundContext(
             operation.View, key, node.Time.GetTimestamp(), operation.Deadline,
-            operation.Trace?.Calls is { IsRecording: true } calls ? [calls] : [])
+            operation.Calls is { IsRecording: true } calls ? [calls] : [])
         {
             ReadLimitBytes = RecordMemory.LimitFor(operation.RecordSizeBytes, node.Options.Capacity),
         };

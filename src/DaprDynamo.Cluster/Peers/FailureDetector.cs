@@ -34,6 +34,9 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
     internal bool IsSilentFor(string nodeId, TimeSpan duration) =>
         StateOf(nodeId) is { LastResponseAt: not long.MinValue and var respondedAt } && time.GetElapsedTime(respondedAt) >= duration;
 
+    /// <summary>Whether a read has stopped waiting for the peer, and the peer has responded to no request since.</summary>
+    internal bool HasLateRead(string nodeId) => StateOf(nodeId).HasLateRead;
+
     /// <summary>How long the peer has been suspect; null if it is not.</summary>
     internal TimeSpan? GetSuspicionDuration(string nodeId) =>
         StateOf(nodeId) is { SuspectSince: { } since } ? time.GetElapsedTime(since) : null;
@@ -67,8 +70,8 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
     /// <summary>Records that a read has outlasted the longest hedge delay, so that the next reads prefer other replicas.</summary>
     internal void ObserveLateRead(string nodeId) => _peers.AddOrUpdate(
         nodeId,
-        static (_, late) => PeerState.Unknown with { MeanMs = late.Ms, ReadAt = late.At },
-        static (_, state, late) => state with { MeanMs = Math.Max(state.MeanMs, late.Ms), ReadAt = late.At },
+        static (_, late) => PeerState.Unknown with { MeanMs = late.Ms, ReadAt = late.At, HasLateRead = true },
+        static (_, state, late) => state with { MeanMs = Math.Max(state.MeanMs, late.Ms), ReadAt = late.At, HasLateRead = true },
         (Ms: maxHedgeDelay.TotalMilliseconds, At: time.GetTimestamp()));
 
     /// <summary>
@@ -121,6 +124,8 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
         public static readonly PeerState Unknown = new(
             MeanMs: 20, DeviationMs: 20, ReadAt: null, WriteMs: 0, WroteAt: null, Suspicion: 0, SuspectSince: null,
             LastResponseAt: long.MinValue);
+
+        public bool HasLateRead { get; init; }
 
         /// <summary>
         /// Whether the response's latency is mostly that of a durable write, which makes it a sample of the peer's disk speed.

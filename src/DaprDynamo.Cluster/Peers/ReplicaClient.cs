@@ -194,6 +194,12 @@ internal sealed class ReplicaClient(
     /// <summary>Returns whether a peer is suspect, or has missed a heartbeat.</summary>
     internal bool IsOverdue(string nodeId) => detector.IsSuspect(nodeId) || detector.IsSilentFor(nodeId, _silenceBeforeHedge);
 
+    /// <summary>
+    /// Returns whether a peer has probably frozen, so that reads should ask other replicas first. Until the peer becomes suspect, which
+    /// takes seconds, each batch of reads would otherwise wait for it again. Any response of the peer ends this.
+    /// </summary>
+    internal bool IsAvoidedByReads(string nodeId) => nodeId != node.SelfId && (IsOverdue(nodeId) || detector.HasLateRead(nodeId));
+
     /// <summary>Waits for a peer's response, but returns a failure early if the peer becomes suspect.</summary>
     /// <param name="nodeId">The peer.</param>
     /// <param name="pending">The pending response.</param>
@@ -311,7 +317,7 @@ internal sealed class ReplicaClient(
 
     /// <summary>
     /// Orders replicas for a read: the healthy ones as <see cref="ReadPreference"/> describes, then those that are much slower than the
-    /// others, then suspects.
+    /// others, then those that <see cref="IsAvoidedByReads"/> names, with suspects last.
     /// </summary>
     internal List<string> OrderForRead(ImmutableArray<string> replicas)
     {
@@ -322,13 +328,13 @@ internal sealed class ReplicaClient(
         }
 
         // Ask the detector only once per replica, because a verdict that changed in between would drop the replica or list it twice.
-        var suspects = preferred.FindAll(detector.IsSuspect);
-        var latencies = preferred.Except(suspects).Select(nodeId => new ReplicaLatency(nodeId, GetReadLatencyMs(nodeId)));
-        return [.. ReplicaOrder.MoveSlowToEnd([.. latencies]), .. suspects];
+        var avoided = preferred.FindAll(IsAvoidedByReads);
+        var latencies = preferred.Except(avoided).Select(nodeId => new ReplicaLatency(nodeId, GetReadLatencyMs(nodeId)));
+        return [.. ReplicaOrder.MoveSlowToEnd([.. latencies]), .. avoided.OrderBy(detector.IsSuspect)];
     }
 
     private bool IsHealthyAndFast(string nodeId) =>
-        !detector.IsSuspect(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
+        !IsAvoidedByReads(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
 
     private double GetReadLatencyMs(string nodeId) =>
         nodeId == node.SelfId ? node.ClientLatency.AverageReadMs : detector.GetReadLatencyMs(nodeId);

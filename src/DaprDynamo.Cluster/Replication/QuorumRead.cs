@@ -247,7 +247,7 @@ internal sealed class QuorumRead
 
     private Task<PeerResponse> SendAsync(string nodeId, bool isHedge)
     {
-        var call = _operation.Trace?.BeginCall(nodeId, CallKind.Read, isHedge: isHedge);
+        var call = _operation.Calls?.Begin(nodeId, CallKind.Read, isHedge: isHedge);
         var response =
             _replicas.ReadUpToAsync(_operation.View, nodeId, _operation.Key, _maxSizeBytes, _operation.Deadline, _operation.Bundler);
         return call?.AwaitAndRecordAsync(response) ?? response;

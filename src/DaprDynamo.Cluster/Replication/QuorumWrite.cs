@@ -160,7 +160,7 @@ internal sealed class QuorumWrite
 
     private Task<PeerResponse> SendWriteToReplicaAsync(string replicaId)
     {
-        var call = _operation.Trace?.BeginCall(replicaId, CallKind.Write);
+        var call = _operation.Calls?.Begin(replicaId, CallKind.Write);
         var response = _replicas.MergeAsync(
             _operation.View, replicaId, _operation.Key, _versions, MergeCause.Write, _readStartedAt, _operation.Deadline,
             _operation.Bundler, _operation.RecordSizeBytes);
@@ -169,7 +169,7 @@ internal sealed class QuorumWrite
 
     private Task<PeerResponse> StoreHintAsync(string fallbackId, string ownerId, Deadline deadline, bool isHedge)
     {
-        var call = _operation.Trace?.BeginCall(fallbackId, CallKind.Hint, ownerId, isHedge);
+        var call = _operation.Calls?.Begin(fallbackId, CallKind.Hint, ownerId, isHedge);
         var response = _replicas.StoreHintAsync(
             _operation.View, fallbackId, ownerId, _operation.Key, _versions, _readStartedAt, deadline, _operation.Bundler);
         return call?.AwaitAndRecordAsync(response) ?? response;

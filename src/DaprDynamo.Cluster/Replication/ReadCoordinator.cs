@@ -45,7 +45,7 @@ internal sealed class ReadCoordinator(
     private Task<PeerResponse> RepairAsync(string nodeId, QuorumRead read, RunningOperation operation, Deadline deadline)
     {
         node.Statistics.CountReadRepair();
-        var call = operation.Trace?.BeginCall(nodeId, CallKind.Repair);
+        var call = operation.Calls?.Begin(nodeId, CallKind.Repair);
         var response = replicas.MergeAsync(
             operation.View, nodeId, operation.Key, read.Progress.MergedRecord, MergeCause.ReadRepair, read.StartedAt, deadline);
         return call?.AwaitAndRecordAsync(response) ?? response;

@@ -45,7 +45,7 @@ internal sealed class RecordRepair(
             foreach (var key in records.CorruptKeys.Keys)
             {
                 var started = node.Time.GetTimestamp();
-                await TryRepairAsync(node.Members.Current, key, Deadline.After(RepairTimeout, node.Time), trace: null, stopping);
+                await TryRepairAsync(node.Members.Current, key, Deadline.After(RepairTimeout, node.Time), calls: null, stopping);
                 if (records.CorruptKeys.Count > MaxUnthrottledKeys)
                 {
                     await throttle.PauseAfterStepAsync(started, stopping);
@@ -62,16 +62,16 @@ internal sealed class RecordRepair(
     /// <summary>Repairs a record.</summary>
     /// <param name="view">The cluster.</param>
     /// <param name="deadline">When to stop waiting for other replicas.</param>
-    /// <param name="trace">The trace of the operation that waits for the repair; null for a background repair.</param>
+    /// <param name="calls">Records the calls of an operation that waits for the repair; null to record none.</param>
     /// <returns>Whether the record is readable now. False if another replica did not respond, or the store failed.</returns>
     internal async Task<bool> TryRepairAsync(
-        ClusterView view, Key key, Deadline deadline, OperationTrace? trace, CancellationToken stopping)
+        ClusterView view, Key key, Deadline deadline, TracedCalls? calls, CancellationToken stopping)
     {
         try
         {
             if (await records.FindCorruptionAsync(key, stopping) is { } corruption)
             {
-                if (await FetchAsync(view, key, deadline, trace, stopping) is not { } versions)
+                if (await FetchAsync(view, key, deadline, calls, stopping) is not { } versions)
                 {
                     return false;
                 }
@@ -116,7 +116,7 @@ internal sealed class RecordRepair(
     /// Merges the records of all other replicas; null if one of them does not respond, because it may hold a newer write.
     /// </summary>
     private async Task<DottedVersionVectorSet?> FetchAsync(
-        ClusterView view, Key key, Deadline deadline, OperationTrace? trace, CancellationToken stopping)
+        ClusterView view, Key key, Deadline deadline, TracedCalls? calls, CancellationToken stopping)
     {
         // Ask all other members except those that are being removed or replaced, which will never respond.
         var others = RingChangeBarrier.MembersThatMustConfirm(view).Where(nodeId => nodeId != node.SelfId).ToList();
@@ -146,16 +146,16 @@ internal sealed class RecordRepair(
             : versions;
 
         async Task<List<PeerResponse>> ReadFromAsync(IEnumerable<string> nodeIds) =>
-            [.. await Task.WhenAll(nodeIds.Select(nodeId => ReadAsync(view, nodeId, key, deadline, trace, stopping)))];
+            [.. await Task.WhenAll(nodeIds.Select(nodeId => ReadAsync(view, nodeId, key, deadline, calls, stopping)))];
 
         static DottedVersionVectorSet MergeAll(List<PeerResponse> responses) =>
             responses.OfType<ReplicaRead>().Aggregate(DottedVersionVectorSet.Empty, (all, read) => all.Merge(read.Versions));
     }
 
     private Task<PeerResponse> ReadAsync(
-        ClusterView view, string nodeId, Key key, Deadline deadline, OperationTrace? trace, CancellationToken stopping)
+        ClusterView view, string nodeId, Key key, Deadline deadline, TracedCalls? calls, CancellationToken stopping)
     {
-        var call = trace?.BeginCall(nodeId, CallKind.Read);
+        var call = calls?.Begin(nodeId, CallKind.Read);
         var response = replicas.ReadAsync(view, nodeId, key, deadline, stopping);
         return call?.AwaitAndRecordAsync(response) ?? response;
     }

@@ -12,8 +12,8 @@ namespace DaprDynamo.Cluster.Replication;
 /// <summary>The context that all reads and writes of one client operation share.</summary>
 /// <param name="View">The ring view with which the operation began.</param>
 /// <param name="Deadline">When the client stops waiting.</param>
-/// <param name="Trace">Records the operation's calls to replicas; null if there is no observer.</param>
-internal sealed record RunningOperation(ClusterView View, KeyOperation Operation, Deadline Deadline, OperationTrace? Trace)
+/// <param name="Calls">Records the operation's calls to replicas; null if nothing is recorded.</param>
+internal sealed record RunningOperation(ClusterView View, KeyOperation Operation, Deadline Deadline, TracedCalls? Calls)
 {
     /// <summary>
     /// Combines this operation's peer requests with those of the other operations in its batch, to send fewer messages; null if the

@@ -104,7 +104,7 @@ internal sealed class WriteCoordinator(
     {
         var isReplica = replicaIdOfLocalCopy == node.SelfId;
         using var call =
-            operation.Trace?.BeginCall(node.SelfId, isReplica ? CallKind.Write : CallKind.Hint, isReplica ? null : replicaIdOfLocalCopy);
+            operation.Calls?.Begin(node.SelfId, isReplica ? CallKind.Write : CallKind.Hint, isReplica ? null : replicaIdOfLocalCopy);
         if (!isReplica && !await hints.HasCapacityAsync())
         {
             throw new StoreBusyException("The node has reached its hint limit (Dynamo:MaxHints).");
@@ -132,7 +132,7 @@ internal sealed class WriteCoordinator(
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
             var isRepaired =
-                await repair.TryRepairAsync(operation.View, operation.Key, operation.Deadline, operation.Trace, CancellationToken.None);
+                await repair.TryRepairAsync(operation.View, operation.Key, operation.Deadline, operation.Calls, CancellationToken.None);
             if (!isRepaired)
             {
                 throw;

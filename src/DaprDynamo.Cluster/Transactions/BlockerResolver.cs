@@ -67,5 +67,5 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
 
     /// <summary>Bypasses the router, which may prefer another proposer than the one that holds the proposal.</summary>
     private Task<AttemptResult> ResolveAsync(Resolve resolve) => proposer.ExecuteAsync(new RunningOperation(
-        node.Members.Current, resolve with { IsForBlockedOperation = true }, Deadline.After(InquiryTimeout, node.Time), Trace: null));
+        node.Members.Current, resolve with { IsForBlockedOperation = true }, Deadline.After(InquiryTimeout, node.Time), Calls: null));
 }

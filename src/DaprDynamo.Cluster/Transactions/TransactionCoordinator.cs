@@ -73,7 +73,7 @@ internal sealed class TransactionCoordinator(
         };
         try
         {
-            var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);
+            var result = await RunAttemptsAsync(run, trace?.Calls is { IsRecording: true } calls ? steps.TracedIn(calls) : steps);
 
             // Each key has its own proposer and quorum, so only the counts of a key that has failed are meaningful.
             var outcome = result.Outcome with { Coordinator = node.SelfId };
@@ -107,8 +107,7 @@ internal sealed class TransactionCoordinator(
             ? WriteKey.Linearizable(plan.Anchor.Key, quorum: null, ReadOnlyMemory<byte>.Empty, Condition.None)
             : new ReadKey(plan.Anchor.Key, Quorum: null) { IsLinearizable = true };
         var trace = OperationTrace.Begin(observer, summary, isForwarded: false, mayRecordCalls: true, node.Time);
-        trace?.IsTransaction = true;
-        return trace;
+        return trace is { } begun ? begun with { IsTransaction = true } : null;
     }
 
     private async Task<TransactionResult> RunAttemptsAsync(TransactionRun run, StepClient client)

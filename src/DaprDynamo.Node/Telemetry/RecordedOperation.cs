@@ -5,7 +5,7 @@ namespace DaprDynamo.Node.Telemetry;
 
 /// <summary>A completed key operation, without its values.</summary>
 /// <param name="Event">The operation's event, without calls.</param>
-/// <param name="Calls">The calls to replicas; null if the operation was rejected before it reached the engine.</param>
+/// <param name="Calls">The calls to replicas; null if none were recorded.</param>
 internal sealed record RecordedOperation(RequestEvent Event, TracedCalls? Calls) : IPendingEvent
 {
     // The event with its calls, once they have all ended. Both views of the events share it, so the calls are converted and stored once.

@@ -34,7 +34,7 @@ internal static class RequestEventFactory
             Answered = result.Responders,
             Siblings = result.Versions.Siblings.Length,
             Calls = [],
-            HasCallsNoted = trace.Calls.IsRecording,
+            HasCallsNoted = trace.Calls is { IsRecording: true },
         };
     }
 

@@ -100,7 +100,7 @@ public sealed class KeyProposerTableTests : IAsyncLifetime
     private KeyProposer EnqueueOverdueRead(string key)
     {
         var proposer = _table.GetOrCreate(Key.FromText(key));
-        var read = new RunningOperation(_host.Node.Members.Current, new ReadKey(Key.FromText(key), null), Deadline: default, Trace: null);
+        var read = new RunningOperation(_host.Node.Members.Current, new ReadKey(Key.FromText(key), null), Deadline: default, Calls: null);
         proposer.Enqueue(new(read, _host.Node));
         return proposer;
     }

@@ -58,7 +58,7 @@ public class PatchTests
     public async Task Later_plan_evaluates_a_patch_again_only_if_its_input_has_changed()
     {
         var node = await IdleNode.CreateAsync();
-        var queued = new QueuedOperation(new(node.Members.Current, WriteOf(AddOne), Deadline.Never, Trace: null), node);
+        var queued = new QueuedOperation(new(node.Members.Current, WriteOf(AddOne), Deadline.Never, Calls: null), node);
 
         ReadOnlyMemory<byte>[] results = [PlanOver("1"), PlanOver("1"), PlanOver("7")];
 
@@ -115,7 +115,7 @@ public class PatchTests
     {
         var node = await IdleNode.CreateAsync();
         var write = WriteOf(Growth) with { IdempotencyIdentity = new(Id: 1, Fingerprint: 1) };
-        var queued = new QueuedOperation(new(node.Members.Current, write, Deadline.Never, Trace: null), node);
+        var queued = new QueuedOperation(new(node.Members.Current, write, Deadline.Never, Calls: null), node);
 
         var plan = ProposalPlan.Of([queued], new(DottedVersionVectorSet.Empty, new(1_000, IsKnown: true), new("a", 1, 1), new()));
 

@@ -21,7 +21,7 @@ public class ProposalPlanTests
         var node = await IdleNode.CreateAsync();
         var own = Condition.AnyValue with { IfMatchTags = [RecordTag.Of(StoreSamples.RecordWithExpiries(5_000).Versions)!.Value] };
         var renewal = new ReadKey(Key.FromText("lock"), null) { IsLinearizable = true, ExtendExpiryToMs = 9_000, RenewalCondition = own };
-        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Trace: null), node);
+        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Calls: null), node);
         if (wasProposed)
         {
             queued.MarkProposed(write: null);
@@ -42,7 +42,7 @@ public class ProposalPlanTests
         var create = WriteKey.Linearizable(Key.FromText("lock"), null, "1"u8.ToArray(), Condition.NoValue);
         var held = StoreSamples.RecordWithExpiries(5_000).Versions;
         var queued = new QueuedOperation(
-            new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, Trace: null), node)
+            new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, Calls: null), node)
         {
             RejectedAgainst = held,
         };

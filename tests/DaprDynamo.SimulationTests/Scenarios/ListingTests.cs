@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Disks;
@@ -101,6 +102,30 @@ public class ListingTests
             Assert.Equal(Keys.Count, reads.Count(read => read.Status == OperationStatus.Found));
             Assert.InRange((scenario.Now - start).TotalMilliseconds, 0, 300);
         }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Strong_page_stops_asking_a_frozen_member_after_its_first_batch_of_values(int frozen)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { ExchangeIntervalMs = Engine.ExchangeIntervalMs }, 3);
+        ManyKeys.WriteAll(scenario, Keys);
+        scenario.Cluster.Nodes[frozen].Process!.Pause();
+        var at = scenario.Cluster.Nodes[0];
+        var keys = ListAll(scenario, at, limit: 100);
+        var batchesThatWaited = 0;
+
+        for (var batch = 0; batch < 8; batch++)
+        {
+            var start = scenario.Now;
+            var reads = scenario.Invoke(at, node => node.Engine!.Keys.ReadListedAsync(
+                keys, new(Quorum: null, IsStrong: true), long.MaxValue, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default));
+            Assert.Equal(Keys.Count, reads.Count(read => read.Status == OperationStatus.Found));
+            batchesThatWaited += batch > 0 && scenario.Now - start >= FailureDetector.PollInterval ? 1 : 0;
+        }
+
+        Assert.Equal(0, batchesThatWaited);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class TransactionTraceTests
         scenario.Lock(blocked, "0", anchor: keys[0], attemptId: 77);
         Assert.True(scenario.Transact(coordinator, new([.. keys.Select(key => Put(key, "1"))])).IsSuccess);
 
-        var intents = Assert.Single(_recorder.Transactions).Calls.Current.Where(call => call.Step == TransactionPhase.Intent).ToList();
+        var intents = Assert.Single(_recorder.Transactions).Calls!.Current.Where(call => call.Step == TransactionPhase.Intent).ToList();
         Assert.Equal(
             [scenario.ReplicasOf(free)[0].NodeId, scenario.ReplicasOf(blocked)[0].NodeId],
             intents.OrderBy(call => call.Duration).Select(call => call.NodeId));

@@ -85,8 +85,32 @@ public sealed class RequestRecorderTests : IDisposable
 
         static void Call(OperationTrace trace)
         {
-            using var call = trace.BeginCall("node-2", CallKind.Read);
+            using var call = trace.Calls?.Begin("node-2", CallKind.Read);
             call?.Response = new ReplicaRead(DottedVersionVectorSet.Empty);
+        }
+    }
+
+    [Fact]
+    public void Read_that_is_not_kept_allocates_no_trace()
+    {
+        using var activity = new Activity("request").SetParentId($"00-{0xab:x32}-{1:x16}-00").Start();
+        var read = new ReadKey(Key.FromText("cart"), null);
+        var result = new OperationResult(OperationStatus.Found, "node-1", OperationEffect.None);
+        TraceMany();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        TraceMany();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        TraceMany();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
+
+        void TraceMany()
+        {
+            for (var count = 0; count < 10_000; count++)
+            {
+                OperationTrace.Begin(_recorder, read, isForwarded: false, mayRecordCalls: true, _time)?.Complete(result);
+            }
         }
     }
 
@@ -140,7 +164,7 @@ public sealed class RequestRecorderTests : IDisposable
     public void Request_is_recorded_only_after_replica_calls_that_outlast_its_response()
     {
         OperationTrace.InFlightCall? late = null;
-        Run(OperationStatus.Found, call: trace => late = trace.BeginCall("node-2", CallKind.Read, isHedge: true));
+        Run(OperationStatus.Found, call: trace => late = trace.Calls?.Begin("node-2", CallKind.Read, isHedge: true));
         _time.Advance(TimeSpan.FromMilliseconds(100));
         _recorder.PublishCompletedOperations();
         Assert.Empty(RecordedRequests());
@@ -158,7 +182,7 @@ public sealed class RequestRecorderTests : IDisposable
     [Fact]
     public void Request_is_recorded_even_if_a_replica_call_never_completes()
     {
-        Run(OperationStatus.Found, call: trace => trace.BeginCall("node-2", CallKind.Read));
+        Run(OperationStatus.Found, call: trace => trace.Calls?.Begin("node-2", CallKind.Read));
         _time.Advance(TimeSpan.FromSeconds(1));
         _recorder.PublishCompletedOperations();
         var call = Assert.Single(Assert.Single(RecordedRequests()).Calls);
@@ -185,9 +209,9 @@ public sealed class RequestRecorderTests : IDisposable
         var written = new byte[1024];
         var read = new byte[1024];
         var trace = OperationTrace.Begin(
-            _recorder, WriteKey.Create(Key.FromText("cart"), null, written), isForwarded: false, mayRecordCalls: true, _time)!;
+            _recorder, WriteKey.Create(Key.FromText("cart"), null, written), isForwarded: false, mayRecordCalls: true, _time)!.Value;
         var record = DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), read, out _);
-        using (var call = trace.BeginCall("node-2", CallKind.Read))
+        using (var call = trace.Calls?.Begin("node-2", CallKind.Read))
         {
             call!.Response = new ReplicaRead(record);
         }
@@ -210,7 +234,7 @@ public sealed class RequestRecorderTests : IDisposable
         {
             foreach (var nodeId in new[] { "node-1", "node-2", "node-3" })
             {
-                using var call = trace.BeginCall(nodeId, CallKind.Read);
+                using var call = trace.Calls?.Begin(nodeId, CallKind.Read);
                 _time.Advance(TimeSpan.FromMilliseconds(10));
                 call?.Response = new ReplicaRead(DottedVersionVectorSet.Empty);
             }
@@ -242,7 +266,7 @@ public sealed class RequestRecorderTests : IDisposable
         Assert.Equal(quorumMs, Assert.Single(RecordedRequests()).QuorumMs);
 
         static List<OperationTrace.InFlightCall> Begin(OperationTrace trace, PaxosPhase phase) =>
-            [.. Enumerable.Range(1, 3).Select(n => trace.Calls.Begin($"node-{n}", CallKind.Write, null, isHedge: false, phase)!)];
+            [.. Enumerable.Range(1, 3).Select(n => trace.Calls!.Begin($"node-{n}", CallKind.Write, null, isHedge: false, phase)!)];
 
         void Respond(OperationTrace.InFlightCall call)
         {
@@ -257,7 +281,7 @@ public sealed class RequestRecorderTests : IDisposable
     private void Run(OperationStatus status, int tookMs = 0, int needed = 1, Action<OperationTrace>? call = null)
     {
         var trace = OperationTrace.Begin(
-            _recorder, new ReadKey(Key.FromText("cart"), null), isForwarded: false, mayRecordCalls: true, _time)!;
+            _recorder, new ReadKey(Key.FromText("cart"), null), isForwarded: false, mayRecordCalls: true, _time)!.Value;
         try
         {
             call?.Invoke(trace);
