@@ -50,7 +50,8 @@ internal static class DataRules
         impact: "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
         [
             new("First find out which cluster has your data."),
-            new("If the older one is obsolete, remove its nodes from the seeds. Without seeds, set Dynamo:CreateCluster=IfNoneFound."),
+            new("If the older one is obsolete, stop its nodes, remove them from the seeds, and restart this node. If it has no seed but "
+                + "itself, also set Dynamo:CreateCluster=IfNoneFound."),
             Run("Otherwise keep clients away, restart all nodes of this cluster with Dynamo:CreateCluster=IfNoneFound and without "
                 + "Dynamo:Seeds or Consul, and run {0} with only their --address.", "backup FILE"),
             Run("Then start them all with seeds or Consul and empty data directories, and run {0}.", "restore FILE --keep-existing"),
