@@ -3,6 +3,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Startup;
 
+MemoryPlan.DedicateProcess();
 return await HostCommand.RunAsync<NodeOptions>(
     args,
     "Runs a DaprDynamo storage node.",

@@ -7,10 +7,11 @@ namespace DaprDynamo.Node.Configuration;
 /// <summary>
 /// Divides the managed heap among everything in a node that grows with the load, so that a node in a small container rejects work instead
 /// of running out of memory. A small heap goes mostly to the work in progress, which does not grow with the data. Most of any further
-/// memory therefore goes to the caches.
+/// memory therefore goes to the caches, unless other nodes share the process.
 /// </summary>
 /// <param name="heapSizeBytes">The limit of the managed heap.</param>
-internal sealed class MemoryPlan(long heapSizeBytes)
+/// <param name="isHeapShared">Whether other hosts may use the heap too, as in the local cluster and in tests.</param>
+internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
 {
     /// <summary>A response with at most this many bytes of values needs no reservation.</summary>
     internal const int MaxSmallResponseSizeBytes = 128 * 1024;
@@ -23,6 +24,7 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     // Two thirds of the heap above this size are for the caches alone, up to the maximum. That keeps several nodes on one machine small.
     private const long HeapWithoutCacheReserveSizeBytes = 256 * MiB;
     private const long MaxCacheReserveSizeBytes = 1280 * MiB;
+    private const int MaxCacheOfSharedHeapMiB = 64;
 
     private const int MaxWaitingResponses = 1024;
     private const int LaggingStreams = 16;
@@ -32,21 +34,27 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     // A fence, and an entry in each of the two sets of unused registers.
     private const int ReapedKeySizeBytes = 256;
 
-    internal static MemoryPlan OfProcess { get; } = new(ProcessLimits.MemorySizeBytes);
+    internal static MemoryPlan OfProcess { get; private set; } = new(ProcessLimits.MemorySizeBytes, isHeapShared: true);
 
     private long CacheReserveSizeBytes =>
-        Math.Clamp((heapSizeBytes - HeapWithoutCacheReserveSizeBytes) * 2 / 3, 0, MaxCacheReserveSizeBytes);
+        isHeapShared ? 0 : Math.Clamp((heapSizeBytes - HeapWithoutCacheReserveSizeBytes) * 2 / 3, 0, MaxCacheReserveSizeBytes);
 
-    internal long this[MemoryUse use] => Math.Min(SizeBytesTimesPartsOf(use) / PartsOfHeap, ShareOf(use).MaxMiB * MiB);
+    internal long this[MemoryUse use] => Math.Min(SizeBytesTimesPartsOf(use) / PartsOfHeap, MaxMiBOf(use) * MiB);
+
+    /// <summary>Gives the whole heap to one node. Call it before that node is built.</summary>
+    internal static void DedicateProcess() => OfProcess = new(ProcessLimits.MemorySizeBytes);
+
+    private int MaxMiBOf(MemoryUse use) =>
+        isHeapShared && (use is MemoryUse.RecordCache or MemoryUse.IdleBallots) ? MaxCacheOfSharedHeapMiB : ShareOf(use).MaxMiB;
 
     private long SizeBytesTimesPartsOf(MemoryUse use) =>
         ((heapSizeBytes - CacheReserveSizeBytes) * ShareOf(use).Parts) + (CacheReserveSizeBytes * PartsOfCacheReserveOf(use));
 
     private static int PartsOfCacheReserveOf(MemoryUse use) => use switch
     {
-        MemoryUse.RecordCache => 100,
+        MemoryUse.RecordCache => 92,
         MemoryUse.IdleBallots => 12,
-        MemoryUse.InMemoryStore => ShareOf(use).Parts,
+        MemoryUse.ChangeLog or MemoryUse.InMemoryStore => ShareOf(use).Parts,
         _ => 0,
     };
 

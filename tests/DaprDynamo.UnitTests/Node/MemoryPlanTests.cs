@@ -41,7 +41,7 @@ public sealed class MemoryPlanTests
 
     [Theory]
     [InlineData(128, 8, 4)]
-    [InlineData(1024, 32, 16)]
+    [InlineData(1024, 64, 16)]
     [InlineData(16 * 1024, 64, 32)]
     public void Change_log_and_small_records_follow_the_heap(long heapMiB, long changeLogMiB, int smallRecordKiB)
     {
@@ -53,10 +53,20 @@ public sealed class MemoryPlanTests
 
     [Theory]
     [InlineData(128, 8)]
-    [InlineData(1024, 432)]
+    [InlineData(1024, 400)]
     [InlineData(16 * 1024, 1024)]
     public void Record_cache_gets_most_of_any_further_memory(long heapMiB, long cacheMiB) =>
         Assert.Equal(cacheMiB * MiB, new MemoryPlan(heapMiB * MiB)[MemoryUse.RecordCache]);
+
+    [Theory]
+    [InlineData(1024)]
+    [InlineData(16 * 1024)]
+    public void Caches_of_five_nodes_in_one_process_take_under_half_of_its_heap(long heapMiB)
+    {
+        var plan = new MemoryPlan(heapMiB * MiB, isHeapShared: true);
+
+        Assert.InRange(5 * (plan[MemoryUse.RecordCache] + plan[MemoryUse.IdleBallots]), 1, heapMiB * MiB / 2);
+    }
 
     [Fact]
     public void No_share_shrinks_when_the_heap_grows() => Assert.All(Enum.GetValues<MemoryUse>(), use =>
