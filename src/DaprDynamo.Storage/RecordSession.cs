@@ -279,14 +279,15 @@ internal sealed class RecordSession(
             return uncommitted.Record;
         }
 
-        if (cache.Find(key, KeyParts.Record, out var writeCount) is { IsRecordCached: true } cached)
-        {
-            return cached.Record;
-        }
-
+        // The memtables come first, because they hold objects, which the cache would have to decode.
         if (log.Find(key) is { IsRecordCached: true } logged)
         {
             return logged.Record;
+        }
+
+        if (cache.Find(key, KeyParts.Record, out var writeCount) is { IsRecordCached: true } cached)
+        {
+            return cached.Record;
         }
 
         var record = FindInDatabase(key, static (filters, database, key) => filters.FindRecord(database, key).Record);
@@ -305,15 +306,18 @@ internal sealed class RecordSession(
             return uncommitted.Register;
         }
 
+        if (log.Find(key) is { IsRegisterCached: true } logged)
+        {
+            return logged.Register;
+        }
+
         if (cache.Find(key, KeyParts.Register, out _) is { IsRegisterCached: true } cached)
         {
             return cached.Register;
         }
 
         // Cache the register on its first use, because the next Paxos phase needs it again.
-        var register = log.Find(key) is { IsRegisterCached: true } logged
-            ? logged.Register
-            : FindInDatabase(key, static (filters, database, key) => filters.FindRegister(database, key));
+        var register = FindInDatabase(key, static (filters, database, key) => filters.FindRegister(database, key));
         cache.Add(key, CachedKeyState.Of(register));
         return register;
     }

@@ -46,7 +46,10 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBal
     internal void OnIdle(KeyProposer proposer)
     {
         var key = proposer.Key;
-        if (_entries[key].IsRetained)
+        var entry = _entries.GetValueOrDefault(key);
+
+        // The driver may still step a proposer that was removed earlier in its pass.
+        if (entry.IsRetained || entry.Proposer != proposer)
         {
             return;
         }
