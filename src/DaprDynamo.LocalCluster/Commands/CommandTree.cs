@@ -18,7 +18,10 @@ internal static class CommandTree
     /// <param name="withSettings">Whether the commands that run a program get an option for each of its settings.</param>
     /// <param name="stopping">Cancelled by Ctrl-C.</param>
     internal static RootCommand Create(
-        Terminal terminal, Func<LocalClusterOptions, CancellationToken, Task<int>> runCluster, bool withSettings, CancellationToken stopping)
+        Terminal terminal,
+        Func<LocalClusterOptions, CancellationToken, Task<int>> runCluster,
+        bool withSettings,
+        CancellationToken stopping)
     {
         var set = new CommandSet(terminal, stopping);
         var start = new StartCommand(set, runCluster);

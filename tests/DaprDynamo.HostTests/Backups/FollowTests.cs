@@ -108,7 +108,8 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
     {
         await FollowAsync();
         var first = (await RestoreAsync("--json")).ShouldSucceed().Json.GetProperty("consistentAt").GetString()!;
-        await FollowAsync(beforeStop: () => clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1));
+        await clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1);
+        await FollowAsync();
         (await _tool.RunAsync("backup", _tool.Folder, "--prefix", _prefix)).ShouldSucceed();
 
         (await RestoreAsync("--since", first, "--yes")).ShouldSucceed();

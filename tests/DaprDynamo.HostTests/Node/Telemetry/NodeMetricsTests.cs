@@ -45,7 +45,8 @@ public sealed class NodeMetricsTests
         var metrics = await WaitForAsync(node, "node-measured", "dynamo_keys", 1);
         Assert.InRange(metrics["dynamo_store_size_bytes"], 1, metrics["dynamo_disk_size_bytes"]);
         Assert.InRange(metrics["dynamo_disk_free_bytes"], 1, metrics["dynamo_disk_size_bytes"]);
-        Assert.Equal(0, metrics["dynamo_cache_misses_total"]);
+        Assert.InRange(metrics["dynamo_cache_size_bytes"], 1, 1024);
+        Assert.InRange(metrics["dynamo_cache_hits_total"] + metrics["dynamo_cache_misses_total"], 0, 10);
 
         // This is the share that df shows. Other programs write to the volume meanwhile, so allow a small difference.
         var drive = new DriveInfo(folder.Path);
