@@ -22,10 +22,11 @@ internal sealed class NodeStartScenario(PreviousRun previous) : FaultScenario
 
     /// <summary>
     /// SQLite ignores a failed flush of the directory, which the store repeats, and opens a file for reading only if it cannot write it.
-    /// Background work, such as the search for corrupt records, repeats a failed read.
+    /// Background work, such as the search for corrupt records, repeats a failed read. A node that cannot renew its identity
+    /// warns and keeps the earlier one, because it must still serve reads from a full disk.
     /// </summary>
     public override string DispensableOperations =>
-        base.DispensableOperations + @"|^((open|flush) \.(/new)?|open \S+-(wal|shm)|read \S+) by SQLite$";
+        base.DispensableOperations + @"|^((open|flush) \.(/new)?|open \S+-(wal|shm)|read \S+) by SQLite$|^\w+ \S*/store\.identity\.new";
 
     public override async Task PrepareAsync(string folder)
     {
