@@ -31,38 +31,31 @@ internal sealed class ProposalRecovery(
     /// </summary>
     private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
+    // Also its own lock, because inquiries add to it concurrently.
     private readonly HashSet<ulong> _endedAttemptIds = [];
     private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
+        await using var inquiries = new RecoveryQueue<ulong>(node.Options.Paxos.MaxConcurrentRecoveries);
+        await using var recoveries = new RecoveryQueue<Key>(node.Options.Paxos.MaxConcurrentRecoveries);
         while (true)
         {
             await LoadEarlierProposalsAsync(stopping);
             await loop.DelayAsync(PollInterval, stopping);
             var due = FindKeysDueForRecovery();
-            await RemoveKeysOfActiveAttemptsAsync(due, stopping);
-            foreach (var keys in due.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
+            ForgetResolvedAttempts();
+            foreach (var key in due)
             {
-                stopping.ThrowIfCancellationRequested();
-                var results = await Task.WhenAll(keys.Select(RecoverAsync));
-                BackgroundLoop.ReportProgress();
-
-                // If none of the keys just tried could be recovered, leave the remaining keys for the next poll. A majority of the replicas
-                // is probably unreachable, and each further attempt would only write another Paxos promise to disk.
-                if (!results.Contains(true))
-                {
-                    break;
-                }
+                Schedule(key, inquiries, recoveries);
             }
 
+            await inquiries.FillSlotsAsync();
+            await recoveries.FillSlotsAsync();
             loop.CompletePass();
         }
     }
 
-    /// <summary>
-    /// Returns the keys to recover, least recently attempted first, so that keys without a majority do not starve the others.
-    /// </summary>
     private List<Key> FindKeysDueForRecovery()
     {
         var inProgress = registers.InProgress.ToArray();
@@ -78,40 +71,69 @@ internal sealed class ProposalRecovery(
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
         node.Transactions.SetIntents([.. _pending.Values.Where(static each => each.Progress.Role is not null).Select(LockedAtOf)]);
         var due = _pending.Where(pair => IsDue(pair.Value, CountPrecedingLiveReplicas(view, pair.Key)));
-        return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
+        return [.. due.Select(static pair => pair.Key)];
 
         static long LockedAtOf(PendingProposal pending) => pending.AttemptSeenAt;
     }
 
     /// <summary>
-    /// Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs. An end is remembered
-    /// as long as one of its intents remains, because the anchor may have to write to prove it. If the anchor holds an intent too, that
-    /// write restarts its delay, so two attempts that lock each other's anchors would otherwise postpone each other without end.
+    /// An attempt's end is remembered as long as one of its intents remains, because the anchor may have to write to prove it. If the
+    /// anchor holds an intent too, that write restarts its delay, so two attempts that lock each other's anchors would otherwise postpone
+    /// each other without end.
     /// </summary>
-    private async Task RemoveKeysOfActiveAttemptsAsync(List<Key> due, CancellationToken stopping)
+    private void ForgetResolvedAttempts()
     {
-        if (_endedAttemptIds.Count > 0)
+        lock (_endedAttemptIds)
         {
-            var roles = _pending.Values.Select(static pending => pending.Progress.Role);
-            _endedAttemptIds.IntersectWith(roles.OfType<Intent>().Select(static intent => intent.AttemptId));
+            if (_endedAttemptIds.Count > 0)
+            {
+                var roles = _pending.Values.Select(static pending => pending.Progress.Role);
+                _endedAttemptIds.IntersectWith(roles.OfType<Intent>().Select(static intent => intent.AttemptId));
+            }
         }
+    }
 
-        if (due.Count == 0)
+    /// <summary>
+    /// An intent is recovered only after its attempt has ended. The anchor is asked once for the whole attempt, because a large transaction
+    /// has thousands of intents that are due while it runs.
+    /// </summary>
+    private void Schedule(Key key, RecoveryQueue<ulong> inquiries, RecoveryQueue<Key> recoveries)
+    {
+        var pending = _pending[key];
+        if (pending.Progress.Role is Intent intent && !IsKnownToHaveEnded(intent))
         {
+            _ = inquiries.TryAdd(intent.AttemptId, () => InquireAsync(intent));
             return;
         }
 
-        var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static each => each.AttemptId).ToList();
-        samples.RemoveAll(intent => _endedAttemptIds.Contains(intent.AttemptId));
-        foreach (var intents in samples.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
+        var isQueued = recoveries.TryAdd(key, () => RecoverAsync(key, pending.Progress));
+        if (isQueued)
         {
-            stopping.ThrowIfCancellationRequested();
-            var deadline = Deadline.After(RecoveryTimeout, node.Time);
-            var haveEnded = await Task.WhenAll(intents.Select(intent => steps.HasEndedAsync(intent, deadline)));
-            _endedAttemptIds.UnionWith(intents.Where((_, index) => haveEnded[index]).Select(static intent => intent.AttemptId));
+            _pending[key] = pending with { AttemptedAt = node.Time.GetTimestamp() };
+        }
+    }
+
+    private bool IsKnownToHaveEnded(Intent intent)
+    {
+        lock (_endedAttemptIds)
+        {
+            return _endedAttemptIds.Contains(intent.AttemptId);
+        }
+    }
+
+    /// <returns>Always true, because an attempt that is still running is no reason to delay the next inquiry.</returns>
+    private async Task<bool> InquireAsync(Intent intent)
+    {
+        var hasEnded = await steps.HasEndedAsync(intent, Deadline.After(RecoveryTimeout, node.Time));
+        if (hasEnded)
+        {
+            lock (_endedAttemptIds)
+            {
+                _endedAttemptIds.Add(intent.AttemptId);
+            }
         }
 
-        due.RemoveAll(key => _pending[key].Progress.Role is Intent intent && !_endedAttemptIds.Contains(intent.AttemptId));
+        return true;
     }
 
     private bool IsDue(PendingProposal pending, int rank)
@@ -141,25 +163,21 @@ internal sealed class ProposalRecovery(
         };
     }
 
-    private async Task<bool> RecoverAsync(Key key)
+    private async Task<bool> RecoverAsync(Key key, ProposalProgress progress)
     {
-        // Use the dictionary only before the first await, because recoveries continue concurrently.
-        var pending = _pending[key];
-        _pending[key] = pending with { AttemptedAt = node.Time.GetTimestamp() };
-
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
         var hasProposal = await registers.MayHaveProposalAsync(key);
-        if (!hasProposal || !registers.InProgress.Contains(key, pending.Progress.Id))
+        if (!hasProposal || !registers.InProgress.Contains(key, progress.Id))
         {
             return true;
         }
 
-        if (pending.Progress.Role is not null)
+        if (progress.Role is not null)
         {
             // Leave the key to its current proposer, because a takeover would make a slow transaction repeat its work.
             var isUnlocked = await steps.UnlockAsync(key, Deadline.After(RecoveryTimeout, node.Time));
-            if (!isUnlocked || !registers.InProgress.Contains(key, pending.Progress.Id))
+            if (!isUnlocked || !registers.InProgress.Contains(key, progress.Id))
             {
                 return isUnlocked;
             }
@@ -199,7 +217,7 @@ internal sealed class ProposalRecovery(
     /// <param name="Progress">The proposal's ID and the promised ballot.</param>
     /// <param name="SeenAt">The timestamp of the first poll that found this proposal.</param>
     /// <param name="ChangedAt">The timestamp of the first poll that found this progress.</param>
-    /// <param name="AttemptedAt">The timestamp of the last attempt to recover the key; 0 for none.</param>
+    /// <param name="AttemptedAt">The timestamp at which a recovery of the key was last queued; 0 for none.</param>
     /// <param name="AttemptSeenAt">The timestamp of the first poll that found its transaction's attempt, under any ballot.</param>
     private readonly record struct PendingProposal(
         ProposalProgress Progress, long SeenAt, long ChangedAt, long AttemptedAt, long AttemptSeenAt);

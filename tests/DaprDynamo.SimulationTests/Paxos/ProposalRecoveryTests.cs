@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -79,6 +80,28 @@ public sealed class ProposalRecoveryTests : IDisposable
         _scenario.Run(TimeSpan.FromSeconds(10));
 
         Assert.Null(RegisterAt(last, Scenario.SomeKey)!.Accepted);
+    }
+
+    [Fact]
+    public void Key_whose_replicas_hang_does_not_delay_the_recovery_of_another()
+    {
+        // Up to one poll until a proposal is seen, and the first replica's delay of a second.
+        var timeToRecover = TimeSpan.FromSeconds(1.75);
+        using var scenario = Scenario.Start(new StorageNodeOptions());
+        var (ballot, nodes) = (new Ballot(1, 1), scenario.PreferenceList);
+        var other = Enumerable.Range(0, 1000).Select(static number => Key.FromText($"other {number}")).First(key =>
+            scenario.Cluster.View.ProposerOrderOf(key) is var ids && ids[0] == nodes[0].NodeId && !ids.Contains(nodes[1].NodeId));
+        nodes[1].Disk.IsStalled = nodes[2].Disk.IsStalled = true;
+
+        foreach (var key in new[] { Scenario.SomeKey, other })
+        {
+            Put(nodes[0], key, new Register { Accepted = ProposalOf(ballot, "value") });
+            scenario.Send(nodes[0], new PrepareRequest(key, ballot));
+            scenario.Run(timeToRecover);
+        }
+
+        Assert.NotNull(RegisterAt(nodes[0], Scenario.SomeKey)!.Accepted);
+        Assert.Null(RegisterAt(nodes[0], other)!.Accepted);
     }
 
     [Fact]
