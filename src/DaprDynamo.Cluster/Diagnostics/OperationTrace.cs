@@ -38,7 +38,7 @@ public readonly record struct OperationTrace
     public DateTimeOffset StartedAt => _time.GetUtcNow() - _time.GetElapsedTime(_startedAt);
 
     /// <summary>The requests that the operation sent to members, and its wait for a proposer; null if neither is recorded.</summary>
-    public TracedCalls? Calls { get; }
+    public TracedCalls? Calls { get; private init; }
 
     /// <summary>The result; null while the operation is running, or if it ended with a <see cref="Failure"/>.</summary>
     public OperationResult? Result { get; private init; }
@@ -71,6 +71,9 @@ public readonly record struct OperationTrace
         var recordsCalls = mayRecordCalls && observer.ShouldRecordCalls();
         return new OperationTrace(observer, operation, recordsCalls, time) { IsForwarded = isForwarded };
     }
+
+    /// <summary>Returns a trace that records the wait for a proposer, for a quorum read that turns out to need one.</summary>
+    internal OperationTrace BeforeWaitForProposer() => this with { Calls = Calls ?? new(_time, _startedAt, isRecording: false) };
 
     /// <summary>Notifies the observer that the operation has a result.</summary>
     internal void Complete(OperationResult result) => End(result, failure: null);

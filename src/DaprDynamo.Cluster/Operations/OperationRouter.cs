@@ -163,6 +163,8 @@ internal sealed class OperationRouter(
                         attempt = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
                         break;
                     case MetPendingWrite pending:
+                        trace = trace?.BeforeWaitForProposer();
+                        operation = operation with { Calls = trace?.Calls };
                         var obstacle = pending.FirstRead is null ? await SettleAsync(operation, pending, cancellationToken) : null;
                         var firstRead = pending.FirstRead ?? DottedVersionVectorSet.Empty;
                         operation = operation with { FirstRead = obstacle is null ? firstRead : null };

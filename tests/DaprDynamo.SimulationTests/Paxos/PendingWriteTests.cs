@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
@@ -58,6 +59,23 @@ public sealed class PendingWriteTests
         Start(scenario, [.. scenario.PreferenceList.Skip(1)]);
 
         Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(scenario.PreferenceList[2]).Versions));
+    }
+
+    [Fact]
+    public void Only_a_get_that_meets_a_pending_write_traces_its_wait_for_the_proposer()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (reader, observer) = (scenario.PreferenceList[1], new UnsampledTraces());
+        reader.Observer = observer;
+        AcknowledgeAndLosePower(scenario);
+        Start(scenario, [.. scenario.PreferenceList.Skip(1)]);
+
+        scenario.Get(reader);
+        scenario.Run(TimeSpan.FromSeconds(10));
+        scenario.Get(reader);
+
+        var gets = observer.Traces.Where(static trace => !trace.IsForwarded);
+        Assert.Equal([true, false], gets.Select(static trace => trace.Calls is not null));
     }
 
     [Fact]
@@ -296,4 +314,13 @@ public sealed class PendingWriteTests
         node.Engine!.Keys.ListKeysAsync(
             range, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
             CancellationToken.None));
+
+    private sealed class UnsampledTraces : IOperationObserver
+    {
+        internal List<OperationTrace> Traces { get; } = [];
+
+        public bool ShouldRecordCalls() => false;
+
+        public void OnCompleted(OperationTrace trace) => Traces.Add(trace);
+    }
 }
