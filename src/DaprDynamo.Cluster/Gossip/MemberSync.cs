@@ -18,7 +18,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<string> _syncedMemberIds = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _claimantIds = new(StringComparer.Ordinal);
+    private readonly HashSet<(string ClusterId, string NodeId)> _claimants = [];
     private readonly Lock _lock = new();
 
     /// <summary>Responds to a sync that a peer initiated.</summary>
@@ -173,17 +173,17 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
             return Task.CompletedTask;
         }
 
-        var isOutnumbered = AddClaimant(request.SenderId) >= node.Members.Current.MemberIds.Length;
+        var isOutnumbered = AddClaimant(request.ClusterId, request.SenderId) >= node.Members.Current.MemberIds.Length;
         return isOutnumbered ? node.Members.SetClaimedByAsync(request.SenderId) : Task.CompletedTask;
     }
 
-    /// <returns>The number of claimants since this node started.</returns>
-    private int AddClaimant(string nodeId)
+    /// <returns>The number of claimants from that cluster since this node started.</returns>
+    private int AddClaimant(string clusterId, string nodeId)
     {
         lock (_lock)
         {
-            _ = _claimantIds.Count < MemberGossip.MaxMembers && _claimantIds.Add(nodeId);
-            return _claimantIds.Count;
+            _ = _claimants.Count < MemberGossip.MaxMembers && _claimants.Add((clusterId, nodeId));
+            return _claimants.Count(claimant => claimant.ClusterId == clusterId);
         }
     }
 
