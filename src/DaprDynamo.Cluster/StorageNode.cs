@@ -86,7 +86,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _proposer = new(new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId)), forProposals);
         var orderedWrites = new OrderedWriteCoordinator(node, reads, writes, local.Records, _proposer);
         var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, orderedWrites, new(node, acceptors, peers.Detector));
-        var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
+        var selector = new CoordinatorSelector(node, replicas, peers.Detector, peers.Statuses, peers.Links);
         var localCoordinator = new OperationGate(node, operations, localReplica, memory, writeGate, _proposer.Chains);
         var coordinators = new CoordinatorClient(node, replicas, memory);
         var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -40,12 +39,6 @@ internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas
 
     /// <inheritdoc cref="ReplicaClient.IsOverdue"/>
     internal bool IsOverdue(string nodeId) => nodeId != node.SelfId && replicas.IsOverdue(nodeId);
-
-    /// <summary>Moves the proposers that have probably frozen to the end; see <see cref="ReplicaClient.IsAvoidedByReads"/>.</summary>
-    internal ImmutableArray<string> OrderForRead(ImmutableArray<string> proposerIds) =>
-        proposerIds is [var first, ..] && replicas.IsAvoidedByReads(first)
-            ? [.. proposerIds.OrderBy(replicas.IsAvoidedByReads)]
-            : proposerIds;
 
     /// <summary>Pings the key's suspected replicas, and waits until one responds or all have failed.</summary>
     internal Task WaitForAnyReplicaAsync(RunningOperation operation) =>

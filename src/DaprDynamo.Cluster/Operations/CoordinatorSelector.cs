@@ -9,7 +9,8 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>Ranks a key's replicas as coordinators, by their reachability and by the health and speed of their disks.</summary>
-internal sealed class CoordinatorSelector(NodeContext node, FailureDetector detector, PeerStatusTable statuses, BrokenLinkDetector links)
+internal sealed class CoordinatorSelector(
+    NodeContext node, ReplicaClient replicas, FailureDetector detector, PeerStatusTable statuses, BrokenLinkDetector links)
 {
     private readonly FullDiskTracker _fullDisks = new(node.Time);
 
@@ -32,21 +33,29 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
     /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks
     /// and links, and then in <see cref="ClusterView.ProposerOrderOf"/>. A failover could not replace this, because only the proposer that
     /// has begun a transaction can decide it. Each replica's own report counts, rather than this node's measurements, so that all nodes
-    /// choose the same proposer.
+    /// choose the same proposer. Only a read, which competes for no ballot, asks a replica last that this node takes for frozen.
     /// </summary>
     internal ImmutableArray<string> RankProposers(RunningOperation operation)
     {
         var replicaIds = operation.View.ProposerOrderOf(operation.Key);
+        if (operation.Operation is { IsRead: true } && replicaIds is [var firstId, ..] && replicas.IsAvoidedByReads(firstId))
+        {
+            return [.. ResponsiveOf(operation, replicaIds).OrderBy(replicas.IsAvoidedByReads).ThenBy(ConditionOf)];
+        }
+
         foreach (var nodeId in replicaIds)
         {
             if (!IsResponsive(operation, nodeId) || ConditionOf(nodeId) != ReplicaCondition.Good)
             {
-                return [.. replicaIds.Except(operation.SilentIds).Where(IsReachable).OrderBy(ConditionOf)];
+                return [.. ResponsiveOf(operation, replicaIds).OrderBy(ConditionOf)];
             }
         }
 
         return replicaIds;
     }
+
+    private IEnumerable<string> ResponsiveOf(RunningOperation operation, ImmutableArray<string> nodeIds) =>
+        nodeIds.Except(operation.SilentIds).Where(IsReachable);
 
     /// <summary>Returns whether a majority of the key's replicas is reachable, and can store a proposal.</summary>
     internal bool HasHealthyMajority(RunningOperation operation) => Majority.IsReachedBy(

@@ -19,9 +19,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         }
 
         var mayHedge = CoordinatorRules.MayHedge(operation.Operation);
-        var rankedIds = selector.RankProposers(operation);
-        var orderedIds = operation.Operation.IsRead ? coordinators.OrderForRead(rankedIds) : rankedIds;
-        var result = await TryProposersAsync(operation, orderedIds, mayHedge, cancellationToken);
+        var result = await TryProposersAsync(operation, selector.RankProposers(operation), mayHedge, cancellationToken);
         if (result is null)
         {
             // Late heartbeats can make all replicas suspect although they are healthy, also while they are being asked. A ping finds that
