@@ -73,7 +73,7 @@ internal sealed class RecordCache(long maxSizeBytes)
             var isCurrent = shard.WriteCountOf(key) == writeCount && !shard.CommittingKeys.Contains(key);
             if (isCurrent && (isAdmitted || cached.IsRecordCached || state.IsRegisterCached))
             {
-                shard.Overlay(key, state);
+                shard.Overlay(key, read.Without(cached));
             }
 
             return state;

@@ -82,4 +82,8 @@ internal readonly record struct CachedKeyState
     /// them, and otherwise from the older one.
     /// </summary>
     public CachedKeyState OverlayOn(CachedKeyState older) => new(_record ?? older._record, _register ?? older._register);
+
+    /// <summary>Returns the parts of this entry that another one does not know.</summary>
+    public CachedKeyState Without(CachedKeyState known) =>
+        new(known.IsRecordCached ? null : _record, known.IsRegisterCached ? null : _register);
 }
