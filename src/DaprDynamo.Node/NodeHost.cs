@@ -199,6 +199,7 @@ public static class NodeHost
         services.AddSingleton(provider => CreateClusterSettings(provider.GetRequiredService<NodeOptions>()));
         services.AddSingleton(provider =>
             new BackgroundLoops(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<BackgroundLoops>>()));
+        services.AddSingleton(new MemoryPlan(ProcessLimits.MemorySizeBytes, isHeapShared: true));
         services.AddPeerTransport();
         services.AddSingleton<RecordStoreFactory>();
         services.AddSingleton<UpgradePreflight>();
@@ -279,9 +280,10 @@ public static class NodeHost
         services.AddSingleton<RingChangeEndpoints>();
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
-        services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
+        services.AddSingleton(static provider => new RequestBodyReader(provider.GetRequiredService<MemoryPlan>()[MemoryUse.RequestBodies]));
         services.AddSingleton<AdmissionControl>();
-        services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(static provider =>
+            provider.GetRequiredService<MemoryPlan>().CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();
         services.AddSingleton<AnonymousAccess>();
         services.AddNetworkExposureCheck(

@@ -1,9 +1,9 @@
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Startup;
 
-MemoryPlan.DedicateProcess();
 return await HostCommand.RunAsync<NodeOptions>(
     args,
     "Runs a DaprDynamo storage node.",
@@ -12,4 +12,5 @@ return await HostCommand.RunAsync<NodeOptions>(
     HostArgument.Http);
 
 // These services affect the whole process, so a node that shares its process with others does not get them.
-static void AddProcessServices(IServiceCollection services) => services.AddHostedService<NativeHeapTrimmer>();
+static void AddProcessServices(IServiceCollection services) =>
+    services.AddSingleton(new MemoryPlan(ProcessLimits.MemorySizeBytes)).AddHostedService<NativeHeapTrimmer>();

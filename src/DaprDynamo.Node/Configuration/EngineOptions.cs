@@ -8,7 +8,7 @@ internal static class EngineOptions
     /// <summary>A driver does less than a quarter of a node's work for a write, so this many cores cannot saturate it.</summary>
     private const int CoresPerProposerDriver = 4;
 
-    internal static StorageNodeOptions From(NodeOptions options) => new()
+    internal static StorageNodeOptions From(NodeOptions options, MemoryPlan memory) => new()
     {
         RenewGeneration = options.RenewGeneration,
         SloppyQuorum = options.SloppyQuorum,
@@ -27,7 +27,7 @@ internal static class EngineOptions
         ProposerDriverCount = Math.Max(1, Environment.ProcessorCount / CoresPerProposerDriver),
         DownAfterMs = options.DownAfterSeconds * 1000,
         MaxTransfers = options.MaxTransfers,
-        Capacity = MemoryPlan.OfProcess.CreateCapacityLimits(options.MaxConcurrentRequests),
-        Watches = MemoryPlan.OfProcess.CreateWatchLimits(),
+        Capacity = memory.CreateCapacityLimits(options.MaxConcurrentRequests),
+        Watches = memory.CreateWatchLimits(),
     };
 }

@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Node.Configuration;
 
@@ -24,7 +23,6 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
     // Two thirds of the heap above this size are for the caches alone, up to the maximum. That keeps several nodes on one machine small.
     private const long HeapWithoutCacheReserveSizeBytes = 256 * MiB;
     private const long MaxCacheReserveSizeBytes = 1280 * MiB;
-    private const int MaxCacheOfSharedHeapMiB = 64;
 
     private const int MaxWaitingResponses = 1024;
     private const int LaggingStreams = 16;
@@ -34,53 +32,42 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
     // A fence, and an entry in each of the two sets of unused registers.
     private const int ReapedKeySizeBytes = 256;
 
-    internal static MemoryPlan OfProcess { get; private set; } = new(ProcessLimits.MemorySizeBytes, isHeapShared: true);
-
     private long CacheReserveSizeBytes =>
         isHeapShared ? 0 : Math.Clamp((heapSizeBytes - HeapWithoutCacheReserveSizeBytes) * 2 / 3, 0, MaxCacheReserveSizeBytes);
 
-    internal long this[MemoryUse use] => Math.Min(SizeBytesTimesPartsOf(use) / PartsOfHeap, MaxMiBOf(use) * MiB);
-
-    /// <summary>Gives the whole heap to one node. Call it before that node is built.</summary>
-    internal static void DedicateProcess() => OfProcess = new(ProcessLimits.MemorySizeBytes);
-
-    private int MaxMiBOf(MemoryUse use) =>
-        isHeapShared && (use is MemoryUse.RecordCache or MemoryUse.IdleBallots) ? MaxCacheOfSharedHeapMiB : ShareOf(use).MaxMiB;
-
-    private long SizeBytesTimesPartsOf(MemoryUse use) =>
-        ((heapSizeBytes - CacheReserveSizeBytes) * ShareOf(use).Parts) + (CacheReserveSizeBytes * PartsOfCacheReserveOf(use));
-
-    private static int PartsOfCacheReserveOf(MemoryUse use) => use switch
+    internal long this[MemoryUse use]
     {
-        MemoryUse.RecordCache => 92,
-        MemoryUse.IdleBallots => 12,
-        MemoryUse.ChangeLog or MemoryUse.InMemoryStore => ShareOf(use).Parts,
-        _ => 0,
-    };
+        get
+        {
+            var (parts, maxMiB, partsOfReserve) = ShareOf(use);
+            var sizeBytes = (((heapSizeBytes - CacheReserveSizeBytes) * parts) + (CacheReserveSizeBytes * partsOfReserve)) / PartsOfHeap;
+            return Math.Min(sizeBytes, maxMiB * MiB);
+        }
+    }
 
-    private static (int Parts, int MaxMiB) ShareOf(MemoryUse use) => use switch
+    private Share ShareOf(MemoryUse use) => use switch
     {
-        MemoryUse.RequestBodies => (6, 256),
-        MemoryUse.SmallRecords => (8, 64),
-        MemoryUse.Operations => (12, 256),
-        MemoryUse.PeerRequests => (4, 256),
-        MemoryUse.Responses => (8, 1024),
-        MemoryUse.LinkRequests => (8, 64),
-        MemoryUse.ReceivedRequests => (6, 1024),
-        MemoryUse.LinkResponses => (2, 4),
-        MemoryUse.ForwardedResults => (4, 32),
-        MemoryUse.ChangeLog => (8, 64),
-        MemoryUse.WatchStreams => (2, 19),
-        MemoryUse.Reaping => (2, 128),
-        MemoryUse.IdleBallots => (1, 128),
-        MemoryUse.LogQueues => (8, 64),
-        MemoryUse.RecordCache => (8, 1024),
-        MemoryUse.MemTables => (16, 16),
-        MemoryUse.Commit => (1, 4),
-        MemoryUse.BloomFilters => (8, 128),
+        MemoryUse.RequestBodies => new(6, 256),
+        MemoryUse.SmallRecords => new(8, 64),
+        MemoryUse.Operations => new(12, 256),
+        MemoryUse.PeerRequests => new(4, 256),
+        MemoryUse.Responses => new(8, 1024),
+        MemoryUse.LinkRequests => new(8, 64),
+        MemoryUse.ReceivedRequests => new(6, 1024),
+        MemoryUse.LinkResponses => new(2, 4),
+        MemoryUse.ForwardedResults => new(4, 32),
+        MemoryUse.ChangeLog => new(8, 64, PartsOfReserve: 8),
+        MemoryUse.WatchStreams => new(2, 19),
+        MemoryUse.Reaping => new(2, 128),
+        MemoryUse.IdleBallots => new(1, 128, PartsOfReserve: 12),
+        MemoryUse.LogQueues => new(8, 64),
+        MemoryUse.RecordCache => new(8, isHeapShared ? 64 : 1024, PartsOfReserve: 92),
+        MemoryUse.MemTables => new(16, 16),
+        MemoryUse.Commit => new(1, 4),
+        MemoryUse.BloomFilters => new(8, 128),
 
         // Half of the heap overcommits it, but released nodes hold that much.
-        MemoryUse.InMemoryStore => (64, 1024),
+        MemoryUse.InMemoryStore => new(64, 1024, PartsOfReserve: 64),
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 
@@ -114,6 +101,9 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
         MaxPendingKeysPerStream = (int)Math.Min(
             this[MemoryUse.WatchStreams] / LaggingStreams / DeduplicatedKeySizeBytes, new WatchLimits().MaxPendingKeysPerStream),
     };
+
+    /// <param name="Parts">The parts of the heap without the cache reserve.</param>
+    private readonly record struct Share(int Parts, int MaxMiB, int PartsOfReserve = 0);
 }
 
 /// <summary>The rows of the <see cref="MemoryPlan"/>.</summary>

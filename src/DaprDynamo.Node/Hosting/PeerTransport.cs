@@ -21,7 +21,7 @@ internal static class PeerTransport
 
     internal static void AddPeerTransport(this IServiceCollection services)
     {
-        services.AddSingleton(CreateTransportOptions());
+        services.AddSingleton(static provider => CreateTransportOptions(provider.GetRequiredService<MemoryPlan>()));
         services.AddSingleton(CreateIdentity);
         services.AddSidecar();
         services.AddSingleton<HostResolver>(HostAddresses.ResolveAsync);
@@ -80,11 +80,11 @@ internal static class PeerTransport
             _ => new([]),
         };
 
-    private static TransportOptions CreateTransportOptions() => new()
+    private static TransportOptions CreateTransportOptions(MemoryPlan memory) => new()
     {
-        MaxSizeBytesInFlight = (int)MemoryPlan.OfProcess[MemoryUse.LinkRequests],
-        MaxReceivedSizeBytes = MemoryPlan.OfProcess[MemoryUse.ReceivedRequests],
-        MaxUnsentResponsesSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.LinkResponses],
+        MaxSizeBytesInFlight = (int)memory[MemoryUse.LinkRequests],
+        MaxReceivedSizeBytes = memory[MemoryUse.ReceivedRequests],
+        MaxUnsentResponsesSizeBytes = (int)memory[MemoryUse.LinkResponses],
     };
 
     private static LinkIdentity CreateIdentity(IServiceProvider provider)

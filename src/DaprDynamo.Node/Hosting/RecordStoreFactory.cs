@@ -8,7 +8,7 @@ namespace DaprDynamo.Node.Hosting;
 
 /// <summary>Opens the configured record store: SQLite or in-memory. Tests override it to measure or keep the store.</summary>
 internal class RecordStoreFactory(
-    NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
+    NodeOptions options, ClusterSettings settings, MemoryPlan memory, TimeProvider time, ILogger<SqliteRecordStore> logger)
 {
     internal virtual async Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
         options.Storage == StorageKind.Memory
@@ -21,14 +21,14 @@ internal class RecordStoreFactory(
         ? Task.FromResult<byte[]?>(null)
         : SqliteRecordStore.PeekMetadataAsync(CreateSqliteOptions(), name, cancellationToken);
 
-    protected MemoryRecordStore CreateMemoryStore() => new(settings.Space, maxSizeBytes: MemoryPlan.OfProcess[MemoryUse.InMemoryStore]);
+    protected MemoryRecordStore CreateMemoryStore() => new(settings.Space, maxSizeBytes: memory[MemoryUse.InMemoryStore]);
 
     protected SqliteStoreOptions CreateSqliteOptions() => new()
     {
         Folder = options.EffectiveDataDirectory,
-        MaxCacheSizeBytes = MemoryPlan.OfProcess[MemoryUse.RecordCache],
-        MaxLogSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.MemTables],
-        MaxCommitSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.Commit],
-        MaxFiltersSizeBytes = MemoryPlan.OfProcess[MemoryUse.BloomFilters],
+        MaxCacheSizeBytes = memory[MemoryUse.RecordCache],
+        MaxLogSizeBytes = (int)memory[MemoryUse.MemTables],
+        MaxCommitSizeBytes = (int)memory[MemoryUse.Commit],
+        MaxFiltersSizeBytes = memory[MemoryUse.BloomFilters],
     };
 }

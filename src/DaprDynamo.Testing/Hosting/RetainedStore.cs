@@ -19,8 +19,9 @@ internal sealed class RetainedStore
     internal void Discard() => _store = null;
 
     private sealed class Factory(
-        RetainedStore retained, NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
-        : RecordStoreFactory(options, settings, time, logger)
+        RetainedStore retained, NodeOptions options, ClusterSettings settings, MemoryPlan memory, TimeProvider time,
+        ILogger<SqliteRecordStore> logger)
+        : RecordStoreFactory(options, settings, memory, time, logger)
     {
         internal override Task<IRecordStore> OpenAsync(CancellationToken cancellationToken)
         {

@@ -90,8 +90,8 @@ internal sealed class MeteredCluster
     }
 
     private sealed class MeteredStoreFactory(
-        CostMeter meter, NodeOptions options, ClusterSettings settings, ILogger<SqliteRecordStore> logger)
-        : RecordStoreFactory(options, settings, meter.Clock, logger)
+        CostMeter meter, NodeOptions options, ClusterSettings settings, MemoryPlan memory, ILogger<SqliteRecordStore> logger)
+        : RecordStoreFactory(options, settings, memory, meter.Clock, logger)
     {
         private readonly PartitionSpace _space = settings.Space;
         private readonly CostMeter _meter = meter;

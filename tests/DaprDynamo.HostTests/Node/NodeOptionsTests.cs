@@ -70,8 +70,8 @@ public class NodeOptionsTests
         var settings = typeof(NodeOptions).GetProperties().Select(setting => WithoutUnit(setting.Name)).ToHashSet(StringComparer.Ordinal);
         var offered = typeof(StorageNodeOptions).GetProperties().Where(setting => settings.Contains(WithoutUnit(setting.Name))).ToList();
         Assert.True(offered.Count > 10);
-        Assert.All(
-            offered, setting => Assert.NotEqual(setting.GetValue(new StorageNodeOptions()), setting.GetValue(EngineOptions.From(options))));
+        var engine = EngineOptions.From(options, new MemoryPlan(heapSizeBytes: 1L << 30));
+        Assert.All(offered, setting => Assert.NotEqual(setting.GetValue(new StorageNodeOptions()), setting.GetValue(engine)));
 
         static string WithoutUnit(string name) => Regex.Replace(name, "(Ms|Seconds|Hours)$", "");
     }

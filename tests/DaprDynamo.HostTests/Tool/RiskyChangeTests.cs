@@ -146,8 +146,9 @@ public sealed class RiskyChangeTests : IAsyncLifetime
         return await tool.RunAsync(arguments).WithTimeoutAsync(() => _cluster.Output(20));
     }
 
-    private sealed class SmallStores(NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
-        : RecordStoreFactory(options, settings, time, logger)
+    private sealed class SmallStores(
+        NodeOptions options, ClusterSettings settings, MemoryPlan memory, TimeProvider time, ILogger<SqliteRecordStore> logger)
+        : RecordStoreFactory(options, settings, memory, time, logger)
     {
         private readonly ClusterSettings _settings = settings;
 
