@@ -158,6 +158,9 @@ public sealed class AdminService
     /// <summary>Returns whether this node's failure detector suspects a member.</summary>
     public bool IsSuspect(string nodeId) => _detector.IsSuspect(nodeId);
 
+    /// <summary>Returns whether a member has responded to a heartbeat since this node started.</summary>
+    public bool HasEverResponded(string nodeId) => _statuses.LatestOf(nodeId) is not null;
+
     /// <summary>
     /// Returns whether a member is this node, or is not suspect and has recently answered a heartbeat. A member that rejects this node is
     /// not suspect, because a rejection is a sign of life.

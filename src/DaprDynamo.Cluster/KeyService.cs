@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Ring;
@@ -21,10 +22,11 @@ public sealed class KeyService
     private readonly TransactionCoordinator _transactions;
     private readonly ClusterScan _scan;
     private readonly HintCounter _hints;
+    private readonly UnresponsiveReplicas _unresponsive;
 
     internal KeyService(
         MemberTable members, OperationRouter router, BatchExecutor batches, TransactionCoordinator transactions, ClusterScan scan,
-        HintCounter hints)
+        HintCounter hints, UnresponsiveReplicas unresponsive)
     {
         _members = members;
         _router = router;
@@ -32,6 +34,7 @@ public sealed class KeyService
         _transactions = transactions;
         _scan = scan;
         _hints = hints;
+        _unresponsive = unresponsive;
     }
 
     /// <summary>Executes an operation on this node, or forwards it to a replica of its key.</summary>
@@ -105,6 +108,17 @@ public sealed class KeyService
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxKeysPerPage);
         return _scan.ReadPageAsync(new ListKeys([], range, limit), effort, consistency, deadline, cancellationToken);
+    }
+
+    /// <summary>Returns the replicas of partitions that are down or silent now, to explain why a listing has failed.</summary>
+    public ImmutableArray<string> FindUnresponsiveReplicas(IEnumerable<int> partitions) => _unresponsive.Of(_members.Current, partitions);
+
+    /// <summary>Returns the replicas of a listed key that were down or silent when its read or delete failed.</summary>
+    public ImmutableArray<string> FindUnresponsiveReplicas(Key key, OperationResult failure)
+    {
+        ArgumentNullException.ThrowIfNull(failure);
+        var view = _members.Current;
+        return _unresponsive.AddTo(failure, view, [view.Settings.Space.PartitionOf(key)]).UnresponsiveIds;
     }
 
     /// <summary>Reads keys returned by a listing, as one batch. Unlike an ordinary read, none depends on a fallback node.</summary>

@@ -93,16 +93,19 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);
         var probe = new ReplicaProbe(node, peers.Detector, replicas);
         var orderedRouter = new OrderedWriteRouter(node, selector, probe, local.Records, proposerRouter, writeRouter, coordinators);
+        var unresponsive = new UnresponsiveReplicas(node, replicas, peers.Detector, peers.Statuses, transport);
         var router = new OperationRouter(
-            node, ringEpochs, _gossip, transport, selector, localCoordinator, writeRouter, proposerRouter, orderedRouter, ports.Observer);
+            node, ringEpochs, _gossip, transport, selector, localCoordinator, writeRouter, proposerRouter, orderedRouter, unresponsive,
+            ports.Observer);
         var batches = new BatchExecutor(node, router, replicas, ringEpochs, new(node, replicas, acceptors, peers.Detector, ports.Observer));
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
-        var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);
+        var transactions = new TransactionCoordinator(
+            node, router, steps, peers.Detector, unresponsive, _background, forProposals, ports.Observer);
         var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
-        Keys = new KeyService(node.Members, router, batches, transactions, scan, hintCounter);
+        Keys = new KeyService(node.Members, router, batches, transactions, scan, hintCounter, unresponsive);
         Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         _transport = transport;
@@ -216,7 +219,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var time = ports.Time;
         var violations = new InvariantViolations(time, ports.Logger);
         var epochs = await ActorEpochAllocator.OpenAsync(store, options.Capacity, cancellationToken);
-        var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), violations, ports.Logger, cancellationToken);
+        var members = await MemberTable.OpenAsync(membership, store, time, violations, ports.Logger, cancellationToken);
         if (members.ClusterId is null)
         {
             RequireWayToFindCluster(membership);

@@ -58,6 +58,7 @@ internal sealed class ReadinessMonitor(
         {
             SuspectIds = suspectIds,
             RingChangeWaitReason = ringChanges.WaitReason,
+            IsLeaveRequested = ringChanges.IsLeaveRequested,
             IsDiskSlow = node.Disk.IsSlow,
             HasBrokenLink = hasBrokenLink,
         };

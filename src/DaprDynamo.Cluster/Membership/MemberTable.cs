@@ -47,6 +47,9 @@ internal sealed class MemberTable : IMembership
     /// <summary>Whether the node's data can be trusted. It governs the node's own member record, and learns of each new member.</summary>
     internal required RecoveryLedger Recovery { get; init; }
 
+    /// <summary>Dates the steps in <see cref="MemberRecord.Changes"/>.</summary>
+    internal required TimeProvider Time { get; init; }
+
     /// <summary>The address at which peers reach this node.</summary>
     internal Uri Address { get; private set; }
 
@@ -101,7 +104,7 @@ internal sealed class MemberTable : IMembership
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
     /// <exception cref="StoreException">The store cannot be read, or a write failed for a reason other than a full disk.</exception>
     internal static async Task<MemberTable> OpenAsync(
-        MembershipOptions options, IRecordStore store, AsyncPulse changed, InvariantViolations violations, ILogger logger,
+        MembershipOptions options, IRecordStore store, TimeProvider time, InvariantViolations violations, ILogger logger,
         CancellationToken cancellationToken)
     {
         var saved = await SavedMembership.ReadAsync(store, options.NodeId, cancellationToken);
@@ -117,8 +120,9 @@ internal sealed class MemberTable : IMembership
 
         var persisted = isPredefined ? new ClusterView(options.Settings, []) : view;
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
-        var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
+        var table = new MemberTable(options, store, logger, new AsyncPulse(time), clusterId, view, persisted)
         {
+            Time = time,
             Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, violations, cancellationToken),
             HasPermanentSettings = saved is not { Settings: null },
             _seedCheck = saved?.SeedCheck,
@@ -173,13 +177,15 @@ internal sealed class MemberTable : IMembership
             Replaces = Options.ReplacedNodeId,
             NewestSupportedFeature = FeatureToAnnounce(view),
         };
-        return view.Members.GetValueOrDefault(SelfId) is not { } earlier ? newcomer.WithNextVersion() : newcomer with
+        var next = view.Members.GetValueOrDefault(SelfId) is not { } earlier ? newcomer.WithNextVersion() : newcomer with
         {
             Incarnation = RingPlans.IncarnationForRejoin(view.Members.Values, earlier),
             Version = earlier.WithNextDiskGeneration().Version,
             RingChangeStepCount = earlier.RingChangeStepCount,
             ZoneTable = earlier.ZoneTable,
+            Changes = earlier.Changes,
         };
+        return next.WithNewChange(ChangeKind.Join, ChangeStage.Waiting);
     }
 
     internal Feature FeatureToAnnounce(ClusterView view) => view.Upgrade.FeatureToAnnounce(Options.HoldsUpgrade);
@@ -315,7 +321,8 @@ internal sealed class MemberTable : IMembership
     {
         var isChanged = await _updateLock.RunAsync(async () =>
         {
-            var changed = _current.With(change(_current).Select(record => record.WithFingerprint()));
+            var nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var changed = _current.With(change(_current).Select(record => record.WithChangeTimes(nowMs).WithFingerprint()));
             var minEpoch = MinEpochOf(changed);
             var view = RaiseEpoch(changed, minEpoch);
             if (ReferenceEquals(view, _current) && (clusterId is null || clusterId == ClusterId))

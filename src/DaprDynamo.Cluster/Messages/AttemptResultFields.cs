@@ -33,6 +33,7 @@ internal static class AttemptResultFields
         var isQueued = f.Flag(14, m?.Status == OperationStatus.StillQueued);
         var patch = f.LengthDelimitedField(15, m?.Patch, PatchFields.Outcome);
         var unpatchedExpiresAtMs = f.Number(16, m?.UnpatchedExpiresAtMs);
+        var unresponsiveIds = f.List(17, m?.UnresponsiveIds, CoreTypeCodecs.Text);
         if (attempt is not null || sizeBytesToReserve > 0)
         {
             return attempt ?? new NeedsMemory(sizeBytesToReserve);
@@ -45,6 +46,7 @@ internal static class AttemptResultFields
         {
             Versions = versions,
             Responders = responders,
+            UnresponsiveIds = unresponsiveIds,
             RequiredResponses = requiredResponses,
             ReplicaCount = replicaCount,
             CausalContext = context ?? VersionVector.Empty,

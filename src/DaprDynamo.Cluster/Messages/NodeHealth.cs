@@ -20,6 +20,9 @@ public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp,
     /// <summary>What the node's join or other ring change is waiting for; null if it is not waiting.</summary>
     public string? RingChangeWaitReason { get; init; }
 
+    /// <summary>Whether the node was asked to leave. Its member record shows that only once the leave has started.</summary>
+    public bool IsLeaveRequested { get; init; }
+
     /// <summary>Whether the disk is so slow that other replicas should propose for the node's keys.</summary>
     public bool IsDiskSlow { get; init; }
 

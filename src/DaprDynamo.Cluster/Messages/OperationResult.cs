@@ -88,6 +88,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// <summary>The nodes whose responses counted towards the quorum.</summary>
     public ImmutableArray<string> Responders { get; init; } = [];
 
+    /// <summary>The replicas that were down or silent when the operation failed; empty for any other result.</summary>
+    public ImmutableArray<string> UnresponsiveIds { get; init; } = [];
+
     /// <summary>How many responses the quorum required.</summary>
     public int RequiredResponses { get; init; }
 
@@ -141,6 +144,10 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// </summary>
     public long UnpatchedExpiresAtMs { get; init; }
 
+    /// <summary>Whether the result is a server error that unresponsive replicas can cause, or make worse.</summary>
+    internal bool MayBeDueToReplicas => Status is OperationStatus.QuorumNotReached or OperationStatus.Overloaded
+        or OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.NotServing;
+
     /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }
 
@@ -177,6 +184,7 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
         : new(OperationStatus.QuorumNotReached, Coordinator, OperationEffect.Unknown)
         {
             Responders = Responders,
+            UnresponsiveIds = UnresponsiveIds,
             RequiredResponses = RequiredResponses > 0 ? RequiredResponses : Majority.Of(replicaCount),
             ReplicaCount = Math.Max(ReplicaCount, replicaCount),
             RetryKind = RetryKind,

@@ -213,6 +213,7 @@ public abstract record PeerResponse
         RingChangeWaitReason = f.OptionalText(12, m?.RingChangeWaitReason),
         IsDiskSlow = f.Flag(13, m?.IsDiskSlow),
         HasBrokenLink = f.Flag(14, m?.HasBrokenLink),
+        IsLeaveRequested = f.Flag(15, m?.IsLeaveRequested),
     };
 
     private static PartitionLeaves PartitionLeavesFields(ref FieldCodec f, PartitionLeaves m) =>

@@ -50,6 +50,7 @@ internal sealed class OperationRouter(
     QuorumWriteRouter writes,
     ProposerRouter proposers,
     OrderedWriteRouter orderedWrites,
+    UnresponsiveReplicas unresponsive,
     IOperationObserver? observer)
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
@@ -174,6 +175,11 @@ internal sealed class OperationRouter(
             }
 
             var result = ((OperationResult)attempt).After(earlierEffect, operation.ReplicaCount);
+            if (result.MayBeDueToReplicas)
+            {
+                result = unresponsive.AddTo(result, operation.View, [node.Space.PartitionOf(operation.Key)]);
+            }
+
             trace?.Complete(result);
             return (TResult)(AttemptResult)result;
         }

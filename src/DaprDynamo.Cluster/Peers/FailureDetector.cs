@@ -30,6 +30,9 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
     /// <summary>Whether a member is probably down, so that requests should avoid it. A node never suspects itself.</summary>
     internal bool IsSuspect(string nodeId) => nodeId != selfId && StateOf(nodeId).Suspicion >= MaxSuspicion;
 
+    /// <summary>Whether a request to the peer has timed out or lost its connection, and the peer has responded to none since.</summary>
+    internal bool HasUnansweredRequest(string nodeId) => StateOf(nodeId).Suspicion > 0;
+
     /// <summary>Whether the peer has responded to no request, including heartbeats, for this long.</summary>
     internal bool IsSilentFor(string nodeId, TimeSpan duration) =>
         StateOf(nodeId) is { LastResponseAt: not long.MinValue and var respondedAt } && time.GetElapsedTime(respondedAt) >= duration;

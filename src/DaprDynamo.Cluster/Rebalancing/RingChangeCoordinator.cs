@@ -158,7 +158,7 @@ internal sealed class RingChangeCoordinator(
         _isLeaveRequested = false;
         await node.Members.UpdateMembersAsync(latest =>
             latest.Members[node.SelfId] is { State: MemberState.Leaving, RingChangePhase: ChangePhase.Copying, IsRemoved: false } own
-                ? [RingPlans.AbortRingChange(own)]
+                ? [RingPlans.CancelLeave(own)]
                 : []);
         if (node.Members.OwnRecord is not { State: MemberState.Ready })
         {

@@ -28,8 +28,8 @@ namespace DaprDynamo.Cluster.Transactions;
 /// takes these steps only if its keys keep changing (<see cref="AtomicRead"/>).
 /// </summary>
 internal sealed class TransactionCoordinator(
-    NodeContext node, OperationRouter router, StepClient steps, FailureDetector detector, BackgroundWork background, Random random,
-    IOperationObserver? observer)
+    NodeContext node, OperationRouter router, StepClient steps, FailureDetector detector, UnresponsiveReplicas unresponsive,
+    BackgroundWork background, Random random, IOperationObserver? observer)
 {
     /// <summary>A quorum read that cannot tell the outcome waits for the commits, which take long in a larger transaction.</summary>
     private const int MaxKeysForEarlyResponse = 16;
@@ -177,7 +177,11 @@ internal sealed class TransactionCoordinator(
             Effect = OperationEffect.None,
             ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount),
         };
-        return new(failure.After(mayHaveApplied ? OperationEffect.Unknown : OperationEffect.None, replicaCount));
+        var outcome = failure.After(mayHaveApplied ? OperationEffect.Unknown : OperationEffect.None, replicaCount);
+
+        // The failed step knows only the replicas of its own key.
+        var partitions = plan.Keys.Select(each => node.Space.PartitionOf(each.Key));
+        return new(outcome.MayBeDueToReplicas ? unresponsive.AddTo(outcome, node.Members.Current, partitions) : outcome);
     }
 
     /// <summary>An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not.</summary>

@@ -90,6 +90,10 @@ public static class ClusterProblemKinds
     /// <remarks>Stop no node until the change completes. <c>daprdynamo members</c> shows its progress, and what it waits for.</remarks>
     public const string RingChange = "ring-change";
 
+    /// <summary>A member was asked to leave, but cannot start yet, for example because most members are down.</summary>
+    /// <remarks>The leave starts by itself as soon as it can. <c>daprdynamo leave NODE --cancel</c> withdraws it.</remarks>
+    public const string LeaveWaiting = "leave-waiting";
+
     /// <summary>The ring has fewer members than a key should have replicas.</summary>
     /// <remarks>The failure of one node makes keys unavailable. Add nodes.</remarks>
     public const string TooFewMembers = "too-few-members";
@@ -213,7 +217,7 @@ public static class ClusterProblemKinds
     [
         NotServing, NoQuorum, TooFewCopies, NoMajority, RecordsLost, RemovedMemberRunning, SecondCluster, DuplicateProcess,
         MostMembersDown, MemberDown,
-        SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange,
+        SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange, LeaveWaiting,
         TooFewMembers, ZoneLossNotSurvived, ZoneSettings, BackupOld, MemoryLow, FileDescriptorsLow, ProcessStalled, SlowDisk, SlowLink,
         HostBusy, TransactionStuck, RequestsFailing, RequestsRejected, RequestsSlow, HintsPending, ReapingOverdue, LogEventsDropped,
         SecretsInvalid, AdminApiOpen, CertificateExpiring, CertificateInvalid, TlsHandshakeFailed, InvariantViolated, LoopStalled,

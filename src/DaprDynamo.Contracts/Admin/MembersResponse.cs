@@ -108,7 +108,8 @@ public sealed record MemberResponse
     public string? ChangeWaitsFor { get; init; }
 
     /// <summary>
-    /// Whether the member was asked to leave since it started, and that was not cancelled. Null unless the member is the responding node.
+    /// Whether the member was asked to leave since it started, and that was not cancelled. While its state is <c>Ready</c>, the leave
+    /// is waiting. Only the member itself reports false; other nodes report null instead, because their information may be outdated.
     /// </summary>
     public bool? IsLeaveRequested { get; init; }
 

@@ -28,6 +28,9 @@ public abstract record KeyOutcomeResponse : KeyStateResponse
     /// <summary>If the quorum was not reached: the number of replicas that the key has.</summary>
     public int? Replicas { get; init; }
 
+    /// <summary>If the request failed: the IDs of the nodes that it needed, but that were down or silent. Absent if none was.</summary>
+    public IReadOnlyList<string>? Unresponsive { get; init; }
+
     /// <summary>If a read was denied: a prefix that the caller may read. Absent if there is none.</summary>
     public string? ReadablePrefix { get; init; }
 

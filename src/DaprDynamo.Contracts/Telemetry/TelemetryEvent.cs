@@ -7,6 +7,7 @@ namespace DaprDynamo.Contracts.Telemetry;
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
 [JsonDerivedType(typeof(RequestEvent), "request")]
 [JsonDerivedType(typeof(MemberEvent), "member")]
+[JsonDerivedType(typeof(MembershipChangeEvent), "change")]
 [JsonDerivedType(typeof(HealthEvent), "health")]
 [JsonDerivedType(typeof(HintsEvent), "hints")]
 [JsonDerivedType(typeof(TransferEvent), "transfer")]
@@ -80,6 +81,14 @@ public sealed record RequestEvent : TelemetryEvent
 
     /// <summary>The IDs of the members that had responded by the time the response was sent to the client.</summary>
     public required IReadOnlyList<string> Answered { get; init; }
+
+    /// <summary>The IDs of the replicas that were down or silent when the request failed; null if there were none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Unresponsive { get; init; }
+
+    /// <summary>Whether a write that missed its quorum may still take effect, as the client was told; null for any other request.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? MayTakeEffect { get; init; }
 
     /// <summary>The number of values that the key had after the request.</summary>
     public required int Siblings { get; init; }
@@ -156,7 +165,7 @@ public sealed record RequestEvent : TelemetryEvent
     public int BatchedWith { get; init; }
 }
 
-/// <summary>A member's state changed, for example during a join or a leave.</summary>
+/// <summary>The node saw a member's state for the first time, or saw it change. Events of the kind <c>change</c> say why.</summary>
 /// <param name="NodeId">The member's ID.</param>
 /// <param name="State">The member's new state, as in <c>/admin/members</c>.</param>
 /// <param name="Phase">The phase of the member's ring change.</param>

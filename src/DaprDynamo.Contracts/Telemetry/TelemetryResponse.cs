@@ -32,6 +32,9 @@ public sealed record TelemetryResponse
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? UntracedErrors { get; init; }
 
+    /// <summary>Whether the node reports events of the kind <c>change</c>. Release 0.7.0 does not.</summary>
+    public bool ReportsChanges { get; init; }
+
     /// <summary>The events, oldest first.</summary>
     public required IReadOnlyList<TelemetryEvent> Events { get; init; }
 }

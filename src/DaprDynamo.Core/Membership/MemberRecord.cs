@@ -138,6 +138,9 @@ public sealed record MemberRecord(
     /// </summary>
     public ulong RingChangeStepCount { get; init; }
 
+    /// <summary>The member's latest changes, oldest first, for operators. Release 0.7.0 drops them from its copy of the record.</summary>
+    public ImmutableArray<MembershipChange> Changes { get; init; } = [];
+
     /// <summary>The member's disk generation. It increases whenever the member restarts with an empty disk.</summary>
     public ulong DiskGeneration => Version >> (FingerprintBits + UpdateCounterBitCount);
 
@@ -188,7 +191,9 @@ public sealed record MemberRecord(
             return this;
         }
 
-        var fingerprint = BinaryPrimitives.ReadUInt64LittleEndian(MD5.HashData(MemberRecordCodec.Encode(this))) & FingerprintMask;
+        // Leave out the changes, so that two nodes that take the same step of a removal at different times write the same version.
+        var content = MemberRecordCodec.Encode(this with { Changes = [] });
+        var fingerprint = BinaryPrimitives.ReadUInt64LittleEndian(MD5.HashData(content)) & FingerprintMask;
         return this with { Version = Version | Math.Max(1, fingerprint) };
     }
 }

@@ -65,6 +65,12 @@ public static class MemberRecordCodec
             Write(writer, record.ZoneTableAfterRingChange);
         }
 
+        // The changes come last, where release 0.7.0 ignores them.
+        if (!record.Changes.IsEmpty)
+        {
+            Write(writer, record.Changes);
+        }
+
         writer.Flush();
         return bytes.ToArray();
     }
@@ -116,6 +122,7 @@ public static class MemberRecordCodec
                 RingChangeStepCount = steps,
             };
             record = format == ZoneFormatVersion ? ReadZoneFields(reader, record) : record;
+            record = reader.BaseStream.Position < encoded.Length ? record with { Changes = ReadChanges(reader) } : record;
             return record with { NewestSupportedFeature = leftOut.Select(entry => DecodeFeature(entry, record)).DefaultIfEmpty().Max() };
         }
         catch (Exception failure) when (failure is IOException or UriFormatException or FormatException or DecoderFallbackException)
@@ -155,6 +162,34 @@ public static class MemberRecordCodec
             ZoneTable = table,
             ZoneTableAfterRingChange = nextTable,
         };
+    }
+
+    private static ImmutableArray<MembershipChange> ReadChanges(BinaryReader reader) => ReadMany(reader, () =>
+    {
+        var number = (ulong)reader.Read7BitEncodedInt64();
+        var kind = (ChangeKind)reader.ReadByte();
+        var replacedId = reader.ReadString();
+        var steps = ReadMany(reader, () => new ChangeStep((ChangeStage)reader.ReadByte(), reader.Read7BitEncodedInt64()));
+        return steps.IsEmpty
+            ? throw new InvalidDataException("A change in the member record has no step.")
+            : new MembershipChange(number, kind, steps) { ReplacedId = replacedId.Length == 0 ? null : replacedId };
+    });
+
+    private static void Write(BinaryWriter writer, ImmutableArray<MembershipChange> changes)
+    {
+        writer.Write7BitEncodedInt(changes.Length);
+        foreach (var change in changes)
+        {
+            writer.Write7BitEncodedInt64((long)change.Number);
+            writer.Write((byte)change.Kind);
+            writer.Write(change.ReplacedId ?? "");
+            writer.Write7BitEncodedInt(change.Steps.Length);
+            foreach (var step in change.Steps)
+            {
+                writer.Write((byte)step.Stage);
+                writer.Write7BitEncodedInt64(step.AtMs);
+            }
+        }
     }
 
     private static ZoneTable? ReadZoneTable(BinaryReader reader)

@@ -14,7 +14,8 @@ public static class RingPlans
     {
         ArgumentNullException.ThrowIfNull(first);
         var tokens = TokenClaim.ChooseTokensForJoin(space, replicas, [], first.NodeId, first.Zone);
-        return first.WithNextRingChangeStep() with { State = MemberState.Ready, Tokens = tokens };
+        var creator = first.WithNextRingChangeStep() with { State = MemberState.Ready, Tokens = tokens, Changes = [] };
+        return creator.WithNewChange(ChangeKind.Creation, ChangeStage.Completed);
     }
 
     /// <summary>Returns the member record that starts a join: the new member begins to copy its share of the partitions.</summary>
@@ -28,13 +29,14 @@ public static class RingPlans
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
         var replacedZone = replaced is null ? null : ZoneTable.NewestIn(records, _ => true)?.ZoneOverriding(replaced) ?? replaced.Zone;
         var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone, mayStartFirstZone);
-        return zoned.WithNextRingChangeStep() with
+        var joining = zoned.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = TokenClaim.ChooseTokensForJoin(space, replicas, others, zoned.NodeId, zoned.Zone),
             Replaces = null,
         };
+        return joining.WithJoinCopying();
     }
 
     /// <summary>
@@ -48,7 +50,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(newcomer);
         var dead = RingMembersAfterAllChanges(records).FirstOrDefault(member => member.NodeId == deadId)
             ?? throw new InvalidOperationException($"{deadId} is not in the ring.");
-        return ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone, mayStartFirstZone: false).WithNextRingChangeStep() with
+        var joining = ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone, mayStartFirstZone: false).WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,
@@ -56,6 +58,7 @@ public static class RingPlans
             Replaces = deadId,
             ReplacedMemberIncarnation = records.Single(record => record.NodeId == deadId).Incarnation,
         };
+        return joining.WithJoinCopying();
     }
 
     /// <summary>
@@ -77,7 +80,7 @@ public static class RingPlans
         }
 
         var before = members.ToDictionary(member => member.NodeId, member => member.Tokens.ToHashSet(), StringComparer.Ordinal);
-        return leaver.WithNextRingChangeStep() with
+        return leaver.WithNextRingChangeStep().WithNewChange(ChangeKind.Leave, ChangeStage.Copying) with
         {
             State = MemberState.Leaving,
             RingChangePhase = ChangePhase.Copying,
@@ -110,7 +113,7 @@ public static class RingPlans
         // aborted or finished first. The removal is one step, so that a node that has not learned of it yet can be at the previous one.
         var removed =
             resolved with { Incarnation = dead.Incarnation + 1, RingChangeStepCount = dead.RingChangeStepCount, IsRemoved = true };
-        return removed.State switch
+        var started = removed.State switch
         {
             // A New member is outside the ring, so its removal is no step, and requests do not depend on who has learned of it.
             MemberState.New => removed.WithNextVersion() with { State = MemberState.Left },
@@ -123,6 +126,15 @@ public static class RingPlans
             MemberState.Leaving => removed.WithNextRingChangeStep(),
             _ => Leave(space, replicas, [.. records.Where(record => record.NodeId != dead.NodeId), resolved], removed),
         };
+        var stage = started.RingChangePhase switch
+        {
+            ChangePhase.Copying => ChangeStage.Copying,
+            ChangePhase.Switched => ChangeStage.Switched,
+            _ => ChangeStage.Completed,
+        };
+
+        // The plan of a leave has recorded a leave, which this is not.
+        return (started with { Changes = resolved.Changes }).WithNewChange(ChangeKind.Removal, stage);
     }
 
     /// <summary>
@@ -139,7 +151,7 @@ public static class RingPlans
             return null;
         }
 
-        return dead.WithNextVersion() with
+        return dead.WithNextVersion().WithChangeAt(ChangeStage.Aborted) with
         {
             State = MemberState.Left,
             IsRemoved = true,
@@ -188,7 +200,8 @@ public static class RingPlans
         }
 
         var own = ring.Single(member => member.NodeId == claimant.NodeId).Tokens;
-        return records.Single(record => record.NodeId == claimant.NodeId).WithNextRingChangeStep() with
+        var next = records.Single(record => record.NodeId == claimant.NodeId).WithNextRingChangeStep();
+        return next.WithNewChange(ChangeKind.Rebalance, ChangeStage.Copying) with
         {
             RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = NewestTokenPerPosition(own.Concat(claimant.Tokens)),
@@ -216,7 +229,7 @@ public static class RingPlans
     public static MemberRecord SwitchReadsToNewOwners(MemberRecord changing)
     {
         ArgumentNullException.ThrowIfNull(changing);
-        return changing.WithNextRingChangeStep() with
+        return changing.WithNextRingChangeStep().WithChangeAt(ChangeStage.Switched) with
         {
             RingChangePhase = ChangePhase.Switched,
             State = changing.State == MemberState.Pending ? MemberState.Ready : changing.State,
@@ -227,7 +240,7 @@ public static class RingPlans
     public static MemberRecord FinishRingChange(MemberRecord changing)
     {
         ArgumentNullException.ThrowIfNull(changing);
-        var done = changing.WithNextRingChangeStep() with
+        var done = changing.WithNextRingChangeStep().WithChangeAt(ChangeStage.Completed) with
         {
             RingChangePhase = ChangePhase.None,
             TokensAfterRingChange = [],
@@ -240,32 +253,23 @@ public static class RingPlans
 
     /// <summary>
     /// Returns the member record that aborts the member's ring change and restores the previous ring. Call it only while the change is in
-    /// the <see cref="ChangePhase.Copying"/> phase.
+    /// the <see cref="ChangePhase.Copying"/> phase. A joining member then waits for its next attempt.
     /// </summary>
     public static MemberRecord AbortRingChange(MemberRecord changing)
     {
-        ArgumentNullException.ThrowIfNull(changing);
-        return changing.WithNextRingChangeStep() with
-        {
-            State = changing.State == MemberState.Pending ? MemberState.New : MemberState.Ready,
-            RingChangePhase = ChangePhase.None,
-            TokensAfterRingChange = [],
-            ZoneTableAfterRingChange = null,
-            TokenSuccessors = [],
-            Replaces = changing.State == MemberState.Pending ? changing.Replaces : null,
-            ReplacedMemberIncarnation = 0,
-            IsRemoved = false,
-            IsRemovalForced = false,
-            OwnersThatMissedTransfer = [],
-        };
+        var aborted = RevertRingChange(changing).WithChangeAt(ChangeStage.Aborted);
+        return aborted.State == MemberState.New ? aborted.WithNewChange(ChangeKind.Join, ChangeStage.Waiting) : aborted;
     }
+
+    /// <summary>Returns the member record with which a member stays, while its leave is in the copying phase.</summary>
+    public static MemberRecord CancelLeave(MemberRecord leaver) => RevertRingChange(leaver).WithChangeAt(ChangeStage.Cancelled);
 
     /// <summary>Returns the member record with which a New or Pending member abandons its join and leaves the cluster.</summary>
     public static MemberRecord CancelJoin(MemberRecord joiner)
     {
         ArgumentNullException.ThrowIfNull(joiner);
-        var outsideRing = joiner.State == MemberState.Pending ? AbortRingChange(joiner) : joiner.WithNextVersion();
-        return outsideRing with { State = MemberState.Left, Replaces = null };
+        var outsideRing = joiner.State == MemberState.Pending ? RevertRingChange(joiner) : joiner.WithNextVersion();
+        return outsideRing.WithChangeAt(ChangeStage.Cancelled) with { State = MemberState.Left, Replaces = null };
     }
 
     /// <summary>
@@ -312,6 +316,24 @@ public static class RingPlans
     /// <summary>Returns the members of the ring as it will be after all ring changes in progress have finished.</summary>
     internal static IReadOnlyList<RingMember> RingMembersAfterAllChanges(IReadOnlyCollection<MemberRecord> records) =>
         RingTransition.RingMembersOf(records, _ => true);
+
+    private static MemberRecord RevertRingChange(MemberRecord changing)
+    {
+        ArgumentNullException.ThrowIfNull(changing);
+        return changing.WithNextRingChangeStep() with
+        {
+            State = changing.State == MemberState.Pending ? MemberState.New : MemberState.Ready,
+            RingChangePhase = ChangePhase.None,
+            TokensAfterRingChange = [],
+            ZoneTableAfterRingChange = null,
+            TokenSuccessors = [],
+            Replaces = changing.State == MemberState.Pending ? changing.Replaces : null,
+            ReplacedMemberIncarnation = 0,
+            IsRemoved = false,
+            IsRemovalForced = false,
+            OwnersThatMissedTransfer = [],
+        };
+    }
 
     /// <summary>
     /// Keeps one token per ring position, the one with the highest ownership version, and returns the kept tokens in ring order.

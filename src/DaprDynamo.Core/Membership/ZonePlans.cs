@@ -75,7 +75,7 @@ public static class ZonePlans
         var ring = RingPlans.RingMembersAfterAllChanges(records);
         var carrier = ring.Select(member => records.Single(record => record.NodeId == member.NodeId))
             .FirstOrDefault(record => !record.Tokens.IsEmpty);
-        return carrier is null ? null : carrier.WithNextRingChangeStep() with
+        return carrier is null ? null : carrier.WithNextRingChangeStep().WithNewChange(ChangeKind.ZoneChange, ChangeStage.Copying) with
         {
             RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = carrier.Tokens,

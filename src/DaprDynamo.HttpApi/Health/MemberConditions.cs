@@ -16,6 +16,7 @@ public static class MemberConditions
         { Disk: MemberDisk.Full } => DiskFull,
         { IncompleteCopies: not null } => CopyingMissingData,
         _ when IsCatchingUp(member) => NotReady,
+        _ when member.IsWaitingToLeave() => Leaving,
         _ when StageOf(member) == Ready && ProblemLimits.IsDiskNearlyFull(member.DiskUsedPercent) => DiskNearlyFull,
         _ => StageOf(member),
     };
@@ -34,6 +35,10 @@ public static class MemberConditions
 
     /// <summary>Whether a member has neither left nor been removed. Joining and leaving members are present.</summary>
     public static bool IsPresent(this MemberResponse member) => member is { IsRemoved: false, State: not MemberState.Left };
+
+    /// <summary>Whether a member was asked to leave, but has not started to. It starts by itself as soon as it can.</summary>
+    public static bool IsWaitingToLeave(this MemberResponse member) =>
+        member is { IsLeaveRequested: true, State: MemberState.Ready, IsRemoved: false };
 
     /// <summary>Whether a member is not ready although it is not changing the ring. A worse condition can hide this.</summary>
     internal static bool IsCatchingUp(MemberResponse member) => member.IsReady == false && StageOf(member) == Ready;

@@ -22,6 +22,7 @@ internal static class MemberRules
             .. members.Select(FindRemovedButRunning),
             .. members.Select(member => FindFault(facts, member, hasOutage, canReplace: lostMajority is null)),
             .. members.Select(FindRingChange),
+            .. members.Select(FindWaitingLeave),
             FindTooFewMembers(facts),
             FindZoneProblem(facts),
         ];
@@ -78,6 +79,20 @@ internal static class MemberRules
         return !stage.IsChange() && stage != MemberCondition.WaitingToJoin ? null : Create(
             RingChange, stage, member.NodeId, detail: member.ChangeWaitsFor, impact: "No node should stop while partitions move.",
             [Run("Wait until the change completes; {0} shows its progress.", "members"), .. cancel]);
+    }
+
+    private static ClusterProblem? FindWaitingLeave(MemberResponse member)
+    {
+        if (!member.IsWaitingToLeave())
+        {
+            return null;
+        }
+
+        var problem = Create(
+            LeaveWaiting, Warning, member.NodeId, "Waiting to leave", detail: member.ChangeWaitsFor,
+            impact: "The leave starts by itself as soon as it can.",
+            [Run("To keep the node, run {0}.", $"leave {member.NodeId} --cancel")]);
+        return problem with { Condition = MemberCondition.Leaving };
     }
 
     private static ClusterProblem? FindRemovedButRunning(MemberResponse member) => member.Warning is null ? null : Create(

@@ -60,6 +60,9 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>Writes additional JSON properties (extension members); null if there are none.</summary>
     public Action<Utf8JsonWriter>? WriteExtraJsonProperties { get; init; }
 
+    /// <summary>The nodes that the request needed, but that were down or silent; null for none. See <see cref="ProblemNodes"/>.</summary>
+    public IReadOnlyList<string>? UnresponsiveIds { get; init; }
+
     /// <summary>The value of the <c>Retry-After</c> header, in seconds; null to omit the header.</summary>
     public int? RetryAfterSeconds { get; init; }
 
@@ -93,6 +96,25 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
         await response.Body.WriteAsync(body, context.RequestAborted);
     }
 
+    /// <summary>Writes all extension members.</summary>
+    public void WriteExtensions(Utf8JsonWriter writer)
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        WriteExtraJsonProperties?.Invoke(writer);
+        if (UnresponsiveIds is null)
+        {
+            return;
+        }
+
+        writer.WriteStartArray("unresponsive");
+        foreach (var nodeId in UnresponsiveIds)
+        {
+            writer.WriteStringValue(nodeId);
+        }
+
+        writer.WriteEndArray();
+    }
+
     /// <summary>Serializes the problem as UTF-8 JSON, and remembers it as <see cref="Current"/>.</summary>
     /// <param name="requestId">The value of <c>traceId</c> if there is no current trace.</param>
     protected internal ReadOnlyMemory<byte> ToJson(string? requestId = null)
@@ -105,6 +127,6 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
         }
 
         var traceId = Activity.Current?.TraceId.ToHexString() ?? requestId;
-        return ProblemJson.Serialize(Type, Status, Detail, traceId, WriteExtraJsonProperties);
+        return ProblemJson.Serialize(Type, Status, Detail, traceId, UnresponsiveIds is null ? WriteExtraJsonProperties : WriteExtensions);
     }
 }

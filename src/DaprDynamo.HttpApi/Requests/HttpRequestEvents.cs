@@ -29,6 +29,7 @@ public static class HttpRequestEvents
             Caller = request.DescribeCaller(),
             HttpStatus = request.Status,
             Error = request.Error is { } problem ? Truncate(problem.Detail) : null,
+            Unresponsive = request.Error?.UnresponsiveIds,
             Status = RequestStatus.Unknown,
             IsFailure = ResponseStatuses.IsFailed(request.Status),
             IsLongLived = request.IsWatch,

@@ -4,8 +4,8 @@ using DaprDynamo.Tool.Control;
 namespace DaprDynamo.LocalCluster.Nodes;
 
 /// <summary>
-/// Polls for nodes that have left the cluster, then stops them and deletes their data. Polling also catches a leave that was requested
-/// directly through a node's admin API.
+/// Polls for nodes that have left the cluster or were removed, and takes them out of the local cluster. Polling also catches a change that
+/// was requested directly through a node's admin API.
 /// </summary>
 internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
 {
@@ -25,6 +25,11 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
                     await DeleteAsync(report.Node, stopping);
                 }
 
+                foreach (var entry in ListRemoved(reports))
+                {
+                    await ForgetAsync(entry, stopping);
+                }
+
                 var isLeaving = reports.Any(
                     report => report.IsLeaveRequested || report.State is LocalNodeStates.Leaving or LocalNodeStates.Left);
                 await Task.Delay(isLeaving ? PollIntervalWhileLeaving : PollInterval, stopping);
@@ -39,13 +44,40 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
     /// <summary>
     /// Whether a departing node can be stopped. A node that has left must keep running until all other nodes have learned of its departure.
     /// </summary>
-    private static bool CanBeStopped(NodeReport leaver, IReadOnlyList<NodeReport> all) => leaver.State switch
+    private static bool CanBeStopped(NodeReport leaver, IReadOnlyList<NodeReport> all) =>
+        leaver is { State: LocalNodeStates.Left, Node.HasBeenMemberSinceStart: true, Members.ChangeWaitsFor: null }
+        && all.Where(report => report != leaver).All(report => report.FindMember(leaver.Node.Id) is { State: MemberState.Left });
+
+    /// <summary>
+    /// Lists the nodes whose removal all running members report. A running node stays until the removal is complete, because the others may
+    /// copy from it. So does a new node that still sees the removal of an earlier one with its ID.
+    /// </summary>
+    private List<NodeEntry> ListRemoved(IReadOnlyList<NodeReport> reports)
     {
-        LocalNodeStates.Removed => leaver.IsLeaveRequested,
-        LocalNodeStates.Left => leaver is { Node.HasBeenMemberSinceStart: true, Members.ChangeWaitsFor: null }
-            && all.Where(report => report != leaver).All(report => report.FindMember(leaver.Node.Id) is { State: MemberState.Left }),
-        _ => false,
-    };
+        var members = reports.Where(report => report.State is LocalNodeStates.Ready or LocalNodeStates.Leaving).ToList();
+        var running = reports.Select(report => report.Node)
+            .Where(node => node.HasBeenMemberSinceStart || !node.HasStartedEmpty)
+            .Where(node => AllReport(node.Id, member => member is { IsRemoved: true, State: MemberState.Left }));
+        var stopped = nodes.Stopped.Where(entry => AllReport(entry.Id, member => member is { IsRemoved: true }));
+        return [.. running.Select(node => node.Entry), .. stopped];
+
+        bool AllReport(string nodeId, Func<MemberResponse?, bool> isRemoved) =>
+            members.FindAll(report => report.Node.Id != nodeId) is { Count: > 0 } others
+            && others.TrueForAll(report => isRemoved(report.FindMember(nodeId)));
+    }
+
+    private async Task ForgetAsync(NodeEntry entry, CancellationToken stopping)
+    {
+        try
+        {
+            var keptIn = await nodes.ForgetRemovedAsync(entry, stopping);
+            Console.WriteLine($"{entry.Id} was removed.{(keptIn is null ? "" : $" Its data is in {keptIn}, which you can delete.")}");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            await Console.Error.WriteLineAsync($"{entry.Id} was removed, but its data could not be moved: {failure.Message}");
+        }
+    }
 
     private async Task DeleteAsync(LocalNode node, CancellationToken stopping)
     {

@@ -44,8 +44,8 @@ internal sealed class LocalNode : IAsyncDisposable
     /// </summary>
     internal bool HasBeenMemberSinceStart { get; set; }
 
-    /// <summary>Whether the node was asked to leave after its removal, so that it only has to be stopped.</summary>
-    internal bool IsStopRequested { get; set; }
+    /// <summary>Whether the node started without data. It may then join under the ID of a member that was removed.</summary>
+    internal bool HasStartedEmpty { get; private init; }
 
     /// <summary>Starts a node.</summary>
     /// <param name="options">The options of the local cluster.</param>
@@ -58,8 +58,10 @@ internal sealed class LocalNode : IAsyncDisposable
         var address = options.AddressOf(entry.Number);
         try
         {
+            var folder = options.FolderOf(entry.Number);
+            var isEmpty = !Directory.Exists(folder);
             var node = await InProcessNode.StartAsync(Describe(options, entry, seeds), cancellationToken);
-            return new LocalNode(entry, address, options.FolderOf(entry.Number), node);
+            return new LocalNode(entry, address, folder, node) { HasStartedEmpty = isEmpty };
         }
         catch (Exception failure)
         {

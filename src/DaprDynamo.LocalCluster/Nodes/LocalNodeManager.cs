@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Tool.Control;
@@ -146,10 +147,9 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
                 return Rejection.Conflict("The last node cannot leave.");
             }
 
-            // Do not ask a node to leave if it was already removed from the ring. It has no partitions to transfer, and only has to be
-            // stopped.
-            leaver.IsStopRequested = reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed);
-            return leaver.IsStopRequested ? null : await leaver.LeaveAsync(isForced, cancellationToken);
+            // A removed node has no partitions to transfer, and is stopped anyway.
+            var isRemoved = reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed);
+            return isRemoved ? null : await leaver.LeaveAsync(isForced, cancellationToken);
         }
         finally
         {
@@ -248,6 +248,36 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
         }
     }
 
+    /// <summary>
+    /// Stops a removed node if it runs, and takes it off the persisted list. Its data is only moved out of the way of the next node with
+    /// its number, because after a forced removal it may be the last copy of some writes.
+    /// </summary>
+    /// <returns>The folder that now has the data; null if there is none.</returns>
+    /// <exception cref="IOException">A file or folder cannot be written or moved.</exception>
+    /// <exception cref="UnauthorizedAccessException">The process may not write or move a file or folder.</exception>
+    internal async Task<string?> ForgetRemovedAsync(NodeEntry entry, CancellationToken cancellationToken)
+    {
+        await _changeLock.WaitAsync(cancellationToken);
+        try
+        {
+            _stopped = _stopped.Remove(entry);
+            if (_running.Find(running => running.Entry == entry) is { } node)
+            {
+                _running = _running.Remove(node);
+                await node.DisposeAsync();
+            }
+
+            // Move the data first. If that fails, the number stays taken, so that no new node starts with the removed one's data.
+            var keptIn = options.FolderOf(entry.Number) is { } folder && Directory.Exists(folder) ? MoveAside(folder) : null;
+            _folder!.Write([.. _folder.Nodes.Where(known => known.Number != entry.Number)]);
+            return keptIn;
+        }
+        finally
+        {
+            _changeLock.Release();
+        }
+    }
+
     /// <summary>Reads the member list from every running node, and records which nodes have been members.</summary>
     internal async Task<IReadOnlyList<NodeReport>> ReadNodeReportsAsync(CancellationToken cancellationToken)
     {
@@ -300,6 +330,13 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
 
             await Task.Delay(PollInterval, cancellationToken);
         }
+    }
+
+    private static string MoveAside(string folder)
+    {
+        var target = string.Create(CultureInfo.InvariantCulture, $"{folder}-removed-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}");
+        Directory.Move(folder, target);
+        return target;
     }
 
     private static bool IsDeparting(NodeReport report) =>

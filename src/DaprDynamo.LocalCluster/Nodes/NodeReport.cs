@@ -17,7 +17,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
         _ => LocalNodeStates.Starting,
     };
 
-    internal bool IsLeaveRequested => Node.IsStopRequested || OwnMemberEntry is { IsLeaveRequested: true };
+    internal bool IsLeaveRequested => OwnMemberEntry is { IsLeaveRequested: true };
 
     internal bool IsReady => State == LocalNodeStates.Ready && !HasRingChangeInProgress;
 

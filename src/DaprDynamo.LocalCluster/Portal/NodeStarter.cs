@@ -14,6 +14,9 @@ internal sealed class NodeStarter(LocalNodeManager nodes, LocalClusterOptions op
 
     public int? StartingNodeCount => nodes.ReadyFor > ReportDelay ? null : nodes.Count;
 
+    public DateTimeOffset StartingUntil =>
+        nodes.ReadyFor is { } readyFor ? TimeProvider.System.GetUtcNow() - readyFor + ReportDelay : DateTimeOffset.MaxValue;
+
     public IReadOnlyList<string> RunningNodeIdsAndAddresses => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
 
     public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalControl.MaxNodes);

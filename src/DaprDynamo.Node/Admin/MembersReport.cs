@@ -56,7 +56,7 @@ internal static class MembersReport
         Health = running.Node.Admin.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
         IsReady = health?.IsReady,
         ChangeWaitsFor = health?.RingChangeWaitReason,
-        IsLeaveRequested = member.NodeId == running.Membership.SelfId ? running.Node.Admin.IsLeaveRequested : null,
+        IsLeaveRequested = IsLeaveRequested(running, member, health),
         Warning = member.IsRemoved ? running.Node.Admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
         Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
         DiskUsedPercent = health is null ? null : running.Node.Admin.Reports.FindBulletinOf(member.NodeId)?.DiskUsedPercent,
@@ -75,6 +75,17 @@ internal static class MembersReport
     {
         var isOwnLeave = member is { State: MemberState.Left, IsRemoved: false } && member.NodeId == running.Membership.SelfId;
         return isOwnLeave && !running.Node.Admin.HasLeftCluster ? MemberState.Leaving : member.State;
+    }
+
+    private static bool? IsLeaveRequested(RunningNode running, MemberRecord member, NodeHealth? health)
+    {
+        if (member.NodeId == running.Membership.SelfId)
+        {
+            return running.Node.Admin.IsLeaveRequested;
+        }
+
+        // A peer's last heartbeat may predate the request, and false would tell a waiting client that the leave was cancelled.
+        return health is { IsLeaveRequested: true } ? true : null;
     }
 
     private static TransferResponse Of(TransferProgress transfer) => new(

@@ -8,8 +8,8 @@ using DaprDynamo.Node.Hosting;
 namespace DaprDynamo.Node.Telemetry;
 
 /// <summary>
-/// Emits telemetry events for changes in membership, peer health, transfers and hints by polling the node's state twice a second. A change
-/// that is reverted between two polls produces no event; it would be too brief to display.
+/// Emits telemetry events for changes in membership, peer health, transfers and hints by polling the node's state twice a second. Member
+/// records keep the steps of their changes, so a poll misses none. Any other state that is reverted between two polls produces no event.
 /// </summary>
 internal sealed class ClusterEventMonitor(RunningNode running, EventViews events, TimeProvider time, BackgroundLoops loops)
     : BackgroundService
@@ -17,6 +17,7 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventViews events
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<string, MemberRecord> _members = new(StringComparer.Ordinal);
+    private readonly ChangeEventSource _changes = new();
     private readonly HashSet<string> _suspectNodeIds = new(StringComparer.Ordinal);
     private readonly Dictionary<string, TransferProgress> _transfers = new(StringComparer.Ordinal);
     private Dictionary<string, long> _hintCountsByOwner = new(StringComparer.Ordinal);
@@ -49,9 +50,18 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventViews events
                 events.Add(new MemberEvent(member.NodeId, state, phase, member.IsRemoved) { At = time.GetUtcNow() });
             }
 
+            if (!ReferenceEquals(previous, member))
+            {
+                _changes.TakeNew(running.Node.ClusterId, member, time.GetUtcNow()).ForEach(events.Add);
+            }
+
             _members[member.NodeId] = member;
-            RecordHealthChange(member.NodeId, member.IsInCluster && running.Node.Admin.IsSuspect(member.NodeId));
-            RecordTransferProgress(member.NodeId, running.Node.Admin.GetTransferProgress(member.NodeId));
+
+            // A member that has yet to respond has not stopped responding. When a whole cluster starts, every node would report the others.
+            var admin = running.Node.Admin;
+            var hasStoppedResponding = admin.IsSuspect(member.NodeId) && admin.HasEverResponded(member.NodeId);
+            RecordHealthChange(member.NodeId, member.IsInCluster && hasStoppedResponding);
+            RecordTransferProgress(member.NodeId, admin.GetTransferProgress(member.NodeId));
         }
     }
 

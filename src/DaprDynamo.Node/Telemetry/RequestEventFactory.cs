@@ -2,6 +2,7 @@ using System.Text.Json;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -16,12 +17,14 @@ internal static class RequestEventFactory
         // An operation that threw or was cancelled has no result, so use an empty one that names this node as coordinator.
         var result = trace.Result ?? new OperationResult(OperationStatus.Failed, nodeId, OperationEffect.Unknown);
         var outcome = RequestOutcome.Of(trace);
+        var isDecided = trace.Operation.IsLinearizable || result.IsOrdered;
+        var hasMissedQuorum = result.Status == OperationStatus.QuorumNotReached;
         return new RequestEvent
         {
             At = trace.StartedAt,
             TraceId = traceId,
             Verb = ExecutedOperation.VerbOf(trace.Operation),
-            IsDecided = trace.Operation.IsLinearizable || result.IsOrdered,
+            IsDecided = isDecided,
             IsTransaction = trace.IsTransaction,
             Key = trace.Operation.Key.ToString(),
             Status = outcome.Status,
@@ -29,9 +32,13 @@ internal static class RequestEventFactory
             DurationMs = trace.Duration.TotalMilliseconds,
             Coordinator = result.Coordinator,
             IsForwarded = trace.IsForwarded,
-            Needed = result.RequiredResponses,
+
+            // Paxos needs a majority even if the request's own quorum is smaller, as that of a transaction's step is.
+            Needed = Math.Max(result.RequiredResponses, hasMissedQuorum && isDecided ? Majority.Of(result.ReplicaCount) : 0),
             Replicas = result.ReplicaCount,
             Answered = result.Responders,
+            Unresponsive = result.UnresponsiveIds.IsEmpty ? null : result.UnresponsiveIds,
+            MayTakeEffect = hasMissedQuorum && trace.Operation is not ReadKey ? result.Effect != OperationEffect.None : null,
             Siblings = result.Versions.Siblings.Length,
             Calls = [],
             HasCallsNoted = trace.Calls is { IsRecording: true },

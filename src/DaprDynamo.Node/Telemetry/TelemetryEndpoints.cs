@@ -43,6 +43,7 @@ internal sealed class TelemetryEndpoints(
             Dropped = dropped,
             SampledOut = recorder.UnrecordedOperationCount,
             UntracedErrors = requests ? httpRecorder.UntracedErrorCount : null,
+            ReportsChanges = true,
             Events = found,
         };
     }

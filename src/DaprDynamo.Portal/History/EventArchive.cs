@@ -42,34 +42,14 @@ internal sealed class EventArchive(EventLog log, HistoryDatabase database, TimeP
             let clusterEvent = _cache.Decode(entry)
             where clusterEvent is not null
             select clusterEvent with { Id = -entry.Id };
-        var events = recent.Concat(stored).DistinctBy(clusterEvent => (clusterEvent.NodeId, clusterEvent.Payload))
-            .OrderBy(clusterEvent => clusterEvent.Payload.At);
-        return [.. WithoutRepeatedMemberChanges(events).TakeLast(limit)];
+        var events = recent.Concat(stored)
+            .DistinctBy(clusterEvent => clusterEvent.StepId ?? (object)(clusterEvent.NodeId, clusterEvent.Payload));
+        return [.. events.OrderBy(clusterEvent => clusterEvent.Payload.At).TakeLast(limit)];
     }
 
-    /// <summary>
-    /// Omits further reports of a membership change. The log keeps the first one that arrives, which after a restart of the portal may come
-    /// from another node than the stored one.
-    /// </summary>
-    private static IEnumerable<ClusterEvent> WithoutRepeatedMemberChanges(IEnumerable<ClusterEvent> oldestFirst)
-    {
-        var recentChanges = new List<ClusterEvent>();
-        foreach (var clusterEvent in oldestFirst)
-        {
-            if (clusterEvent.Payload is MemberEvent change)
-            {
-                recentChanges.RemoveAll(earlier => change.At - earlier.Payload.At >= EventLog.DuplicateWindow);
-                if (recentChanges.Exists(earlier => EventLog.IsDuplicate(earlier, change)))
-                {
-                    continue;
-                }
-
-                recentChanges.Add(clusterEvent);
-            }
-
-            yield return clusterEvent;
-        }
-    }
+    private static long IdentityOf(ClusterEvent clusterEvent) => clusterEvent.StepId is var (changeId, stage)
+        ? HistoryJson.Hash($"change {changeId} {stage}")
+        : HistoryJson.Hash($"event {clusterEvent.NodeId} {clusterEvent.Payload.Sequence} {clusterEvent.Payload.At.UtcTicks}");
 
     private NewEntry ToEntry(ClusterEvent clusterEvent, DateTimeOffset now)
     {
@@ -77,7 +57,7 @@ internal sealed class EventArchive(EventLog log, HistoryDatabase database, TimeP
         return new NewEntry(EntryKind.Event, payload.At, HistoryJson.Encode(clusterEvent))
         {
             Rank = _ranker.NextRank(payload.GetType(), now) + (payload is HintsEvent or TransferEvent ? ProgressRankOffset : 0),
-            Identities = [HistoryJson.Hash($"event {clusterEvent.NodeId} {payload.Sequence} {payload.At.UtcTicks}")],
+            Identities = [IdentityOf(clusterEvent)],
         };
     }
 }

@@ -23,7 +23,9 @@ public sealed class PortalHistory : IDisposable
     private readonly IncidentArchive _incidents;
     private readonly ActivityArchive _activity;
     private readonly SnapshotArchive _snapshots;
+    private readonly Lazy<Task> _storedTracesSummarized;
     private string? _clusterId;
+    private bool _hasEndedPreviousRun;
 
     /// <summary>Opens the history in the portal's data directory, or in memory if that fails.</summary>
     public PortalHistory(LiveStores stores, PortalOptions options, TimeProvider time, ILogger<PortalHistory> logger)
@@ -35,6 +37,7 @@ public sealed class PortalHistory : IDisposable
         _clockJumpDetector = new ClockJumpDetector(time);
         Database = new HistoryDatabase(options, time, logger);
         _traces = new TraceArchive(stores.Traces, stores.Cluster, Database, time);
+        _storedTracesSummarized = new(() => Task.Run(_traces.SummarizeStoredAsync));
         _events = new EventArchive(stores.Events, Database, time);
         _incidents = new IncidentArchive(Database);
         _activity = new ActivityArchive(stores.Activity, Database, time);
@@ -72,6 +75,12 @@ public sealed class PortalHistory : IDisposable
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         return _traces.ReadAsync(new TimeRange(from, to), isErrorsOnly: true, filter, limit, cancellationToken);
     }
+
+    /// <summary>
+    /// Adds the operations and callers of the stored traces to the <see cref="TraceSummary"/>. Only the first call reads them, because the
+    /// summary includes every later trace anyway.
+    /// </summary>
+    public Task SummarizeStoredTracesAsync() => _storedTracesSummarized.Value;
 
     /// <summary>Returns the traces that have a W3C trace ID, oldest first.</summary>
     public Task<IReadOnlyList<RequestTrace>> FindTracesAsync(string traceId, CancellationToken cancellationToken) =>
@@ -142,16 +151,17 @@ public sealed class PortalHistory : IDisposable
     internal async Task SaveAsync(PortalSnapshot current, bool isFinal = false)
     {
         await FollowClockJumpAsync();
+        _hasEndedPreviousRun = _hasEndedPreviousRun || await _snapshots.EndPreviousRunAsync(_time.GetUtcNow());
         await FollowClusterAsync(current.Cluster.Members?.Formation);
         await _traces.SaveAsync(isFinal);
         await _events.SaveAsync();
         await _incidents.SaveAsync(current.Incidents, _time.GetUtcNow());
         await _activity.SaveAsync(isFinal);
-        await SaveSnapshotAsync(current, _time.GetUtcNow());
+        await _snapshots.SaveAsync(current, _time.GetUtcNow(), isFinal);
     }
 
     /// <summary>Stores a snapshot as the state at a time, unless it adds too little to the previous one.</summary>
-    internal Task SaveSnapshotAsync(PortalSnapshot snapshot, DateTimeOffset at) => _snapshots.SaveAsync(snapshot, at);
+    internal Task SaveSnapshotAsync(PortalSnapshot snapshot, DateTimeOffset at) => _snapshots.SaveAsync(snapshot, at, isFinal: false);
 
     private async Task FollowClockJumpAsync()
     {

@@ -9,22 +9,39 @@ namespace DaprDynamo.Portal.History;
 /// </summary>
 internal sealed class SnapshotArchive(HistoryDatabase database)
 {
-    // A snapshot is stored in every minute even if nothing changes. A longer gap therefore means that the portal was not running.
+    // A snapshot is stored in every minute even if nothing changes. After a longer gap, the state is therefore unknown.
     private static readonly TimeSpan MaxValidity = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan StatisticsInterval = TimeSpan.FromSeconds(5);
 
     // Snapshots in which only statistics have changed are deleted before those that record a change of the cluster.
     private const int StatisticsRank = 1000;
 
+    // It refers to no ring, so it is read as no snapshot.
+    private static readonly byte[] EndOfRun = HistoryJson.Encode(new StoredSnapshot(PortalSnapshot.Empty, RingHash: 0));
+
     private readonly DecodedEntryCache<RingResponse> _rings = new(maxEncodedBytes: 64 * 1024);
     private (PortalSnapshot Snapshot, DateTimeOffset At) _last = (PortalSnapshot.Empty, default);
     private (RingResponse? Ring, byte[] Body, long Hash) _encodedRing = (null, [], 0);
     private int _changesInMinute;
 
-    /// <summary>Stores a snapshot, unless it adds too little to the previous one.</summary>
-    internal async Task SaveAsync(PortalSnapshot snapshot, DateTimeOffset at)
+    /// <summary>
+    /// Stores an empty snapshot after the previous run's last one, which would otherwise stand for the time in which the portal was not
+    /// running. That run cannot do so itself, because it may be killed. Call it before the first save.
+    /// </summary>
+    /// <returns>False if the write has failed.</returns>
+    internal Task<bool> EndPreviousRunAsync(DateTimeOffset now) => database.WriteAsync(table =>
     {
-        if (snapshot.Cluster.Ring is not { } ring || RankOf(snapshot, at) is not { } rank)
+        if (table.Read(EntryKind.Snapshot, DateTimeOffset.MinValue, now, limit: 1) is [var last] && !last.Body.SequenceEqual(EndOfRun))
+        {
+            table.Put(new NewEntry(EntryKind.Snapshot, last.At.AddTicks(1), EndOfRun), now);
+        }
+    });
+
+    /// <summary>Stores a snapshot, unless it adds too little to the previous one.</summary>
+    /// <param name="isFinal">Whether the portal is stopping. The snapshot then shows until when it ran.</param>
+    internal async Task SaveAsync(PortalSnapshot snapshot, DateTimeOffset at, bool isFinal)
+    {
+        if (snapshot.Cluster.Ring is not { } ring || (isFinal ? 0 : RankOf(snapshot, at)) is not { } rank)
         {
             return;
         }

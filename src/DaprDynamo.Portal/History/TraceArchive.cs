@@ -73,6 +73,24 @@ internal sealed class TraceArchive : IDisposable
         bool Matches(RequestTrace trace) => filter(Restrict(trace));
     }
 
+    /// <inheritdoc cref="PortalHistory.SummarizeStoredTracesAsync"/>
+    internal async Task SummarizeStoredAsync()
+    {
+        // Errors come first, because operators look for their callers, and the summary is bounded.
+        foreach (var kind in Enumerable.Reverse(AllKinds))
+        {
+            var stored = TraceSummary.Empty;
+            await ScanAsync(kind, new(DateTimeOffset.MinValue, DateTimeOffset.MaxValue), Include, limit: 1, CancellationToken.None);
+            _log.AddToSummary(stored);
+
+            bool Include(RequestTrace trace)
+            {
+                stored = stored.IncludingOlder([trace.Operation], trace.Caller is { } caller ? [caller] : []);
+                return false;
+            }
+        }
+    }
+
     /// <summary>Returns the traces that have a W3C trace ID, oldest first.</summary>
     internal async Task<IReadOnlyList<RequestTrace>> FindAsync(string traceId, CancellationToken cancellationToken)
     {

@@ -70,6 +70,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem ReadTimedOut { get; } =
         new(504, ProblemTypes.Unreachable, "No node responded in time. Nothing was changed; try again.");
 
+    internal static Problem ReadResponseLost { get; } =
+        new(504, ProblemTypes.Unreachable, "The connection to the node was lost. Nothing was changed; try again.");
+
     internal static Problem WriteResponseLost { get; } = new(
         502,
         ProblemTypes.OutcomeUnknown,

@@ -4,12 +4,14 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>Long-polls the events of every member, and reads its statistics every two seconds.</summary>
-internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api, LiveStores stores, TimeProvider time) : IPollSource
+internal sealed class NodeFeed(
+    PortalOptions options, DaprDynamoAdminClient api, LiveStores stores, TimeProvider time, INodeStarter? local = null) : IPollSource
 {
     private const string ProcessingError = "The portal failed to process this node's events. See the portal's log.";
 
@@ -89,7 +91,7 @@ internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api,
             cursor.UntracedErrors = untracedErrors;
         }
 
-        foreach (var telemetryEvent in response.Events.Where(telemetryEvent => telemetryEvent is not RequestEvent))
+        foreach (var telemetryEvent in EventSelection.Of(response, time.GetUtcNow() - options.HistoryDuration, local?.StartingUntil))
         {
             stores.Events.Add(response.NodeId, telemetryEvent);
         }

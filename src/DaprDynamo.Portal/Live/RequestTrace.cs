@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
@@ -77,6 +78,16 @@ public sealed record RequestTrace
 
     /// <summary>Whether the request failed or was rejected.</summary>
     public bool IsError => IsFailure || IsRejected;
+
+    /// <summary>The node that created the response, or <see cref="PortalId"/>. The portal also traces errors that it only relays.</summary>
+    public string SourceId => NodeId == PortalId ? Request.Coordinator : NodeId;
+
+    /// <summary>The HTTP status that reached a client; null if this is a coordinator's report, or the portal did not use it.</summary>
+    public int? ClientStatus => IsPartial || NodeReports[0].IsUnused ? null : Request.HttpStatus;
+
+    /// <summary>The nodes that were down or silent when the request, or an operation of its batch, failed.</summary>
+    public IReadOnlyList<string> UnresponsiveIds =>
+        [.. (Request.Rows ?? []).Prepend(Request).SelectMany(static each => each.Unresponsive ?? []).Distinct(StringComparer.Ordinal)];
 
     /// <summary>The time that the client waited, in milliseconds; null for a watch or a long poll, which waits on purpose.</summary>
     public double? LatencyMs => Request.IsLongLived ? null : Request.HttpDurationMs ?? Request.DurationMs;
@@ -158,4 +169,9 @@ public sealed record RequestTrace
 /// <summary>One node's report of a request.</summary>
 /// <param name="NodeId">The reporting node.</param>
 /// <param name="Request">The report.</param>
-public sealed record TracePart(string NodeId, RequestEvent Request);
+public sealed record TracePart(string NodeId, RequestEvent Request)
+{
+    /// <summary>Whether the node returned an error to this portal, whose client got another response instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnused { get; init; }
+}

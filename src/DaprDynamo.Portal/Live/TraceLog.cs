@@ -26,6 +26,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     // The retained traces, in ascending order of their Id.
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
+    private readonly FailoverLedger _failovers = new();
     private volatile TraceSummary _summary = TraceSummary.Empty;
     private RequestTrace[]? _current;
     private int _totalWeight;
@@ -72,7 +73,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         {
             lock (_lock)
             {
-                addedWeight += Add(new TracePart(nodeId, request)).Weight;
+                addedWeight += Admit(new TracePart(nodeId, request))?.Weight ?? 0;
             }
 
             if (addedWeight >= MaxWeightBetweenNotifications)
@@ -136,6 +137,42 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         }
     }
 
+    /// <inheritdoc cref="FailoverLedger.Begin"/>
+    internal void BeginFailover(string traceId)
+    {
+        lock (_lock)
+        {
+            _failovers.Begin(traceId);
+        }
+    }
+
+    /// <inheritdoc cref="FailoverLedger.End" path="/summary"/>
+    internal void EndFailover(string traceId, IEnumerable<string> unusedNodeIds)
+    {
+        List<TracePart> held;
+        lock (_lock)
+        {
+            held = _failovers.End(traceId, unusedNodeIds);
+            held.ForEach(report => Admit(report));
+        }
+
+        if (held.Count > 0)
+        {
+            _subscribers.Notify();
+        }
+    }
+
+    /// <summary>Adds the operations and callers of traces that only the history has.</summary>
+    internal void AddToSummary(TraceSummary stored)
+    {
+        lock (_lock)
+        {
+            _summary = _summary.IncludingOlder(stored.Operations.Reverse(), stored.Callers.Reverse());
+        }
+
+        _subscribers.Notify();
+    }
+
     /// <summary>Frees the retained traces. Their IDs are not reused, and they do not count as missed.</summary>
     internal void Clear()
     {
@@ -157,6 +194,8 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         FirstAssignedId = Math.Min(request.FirstAssignedId, coordination.Id),
         NodeReports = request.NodeReports.Add(coordination.NodeReports[0]),
     };
+
+    private RequestTrace? Admit(TracePart report) => _failovers.Admit(report) is { } admitted ? Add(admitted) : null;
 
     /// <summary>Adds a report, and returns the trace that contains it.</summary>
     private RequestTrace Add(TracePart part)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace DaprDynamo.Portal.Live;
 
-/// <summary>What the traces since the portal started have in common, and what they lack. It changes far less often than they do.</summary>
+/// <summary>What the traces have in common, and what they lack. It changes far less often than they do.</summary>
 public sealed record TraceSummary
 {
     // The maximum number of operations, and also of callers. Clients choose their names, so the oldest name makes way for a new one.
@@ -30,6 +30,13 @@ public sealed record TraceSummary
         var callers = Including(Callers, trace.Caller);
         return operations == Operations && callers == Callers ? this : this with { Operations = operations, Callers = callers };
     }
+
+    /// <summary>Returns a summary that also has the names from older traces, newest first, as far as there is room.</summary>
+    internal TraceSummary IncludingOlder(IEnumerable<string> operations, IEnumerable<string> callers) =>
+        this with { Operations = IncludingOlder(Operations, operations), Callers = IncludingOlder(Callers, callers) };
+
+    private static ImmutableArray<string> IncludingOlder(ImmutableArray<string> names, IEnumerable<string> older) =>
+        names.InsertRange(0, older.Where(name => !names.Contains(name)).Take(MaxNames - names.Length).Reverse());
 
     private static ImmutableArray<string> Including(ImmutableArray<string> names, string? name) =>
         name is null || names.Contains(name) ? names : [.. names.TakeLast(MaxNames - 1), name];

@@ -12,6 +12,9 @@ public interface INodeStarter
     /// <summary>The number of nodes with which the cluster is starting; null once they have all become ready.</summary>
     int? StartingNodeCount => null;
 
+    /// <summary>When the cluster's start ended; <see cref="DateTimeOffset.MaxValue"/> until then.</summary>
+    DateTimeOffset StartingUntil => DateTimeOffset.MinValue;
+
     /// <summary>The ID that the next node will have.</summary>
     string NextId { get; }
 

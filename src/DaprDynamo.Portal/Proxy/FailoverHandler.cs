@@ -3,6 +3,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
@@ -123,6 +124,7 @@ internal sealed class FailoverHandler(
             { IsDeduplicated: true } => RetrySafety.Idempotent,
             _ => RetrySafety.NotIdempotent,
         };
+        using var attempts = new AttemptLog(errors?.Traces);
         var send = new FailoverRequest(description.IsStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, safety, AttemptAsync)
         {
             ExtraTimeout = description.ExtraTimeout,
@@ -145,7 +147,8 @@ internal sealed class FailoverHandler(
                 await RelayedStream.WrapAsync(response, () => _streamRouting.RecordStreamEnded(result.Node!), stopping, signInEnd);
             }
 
-            relayed.Set(result.Node!.Name, (int)response.StatusCode);
+            attempts.UsedNodeId = result.Node!.Name;
+            relayed.Set(attempts.UsedNodeId, (int)response.StatusCode);
             return response;
         }
 
@@ -160,18 +163,19 @@ internal sealed class FailoverHandler(
             return Problem.Stopping.ToResponse();
         }
 
-        var problem = result.Verdict switch
+        var isRead = description.IsRepeatableRead && !isRenewal;
+        var cause = result.Verdict switch
         {
             var verdict when verdict == Verdict.NotDelivered => Problem.NoNodeReachable,
-            _ when description.IsRepeatableRead && !isRenewal => Problem.ReadTimedOut,
-            _ when deadline.IsCancellationRequested => Problem.WriteTimedOut,
-            _ => Problem.WriteResponseLost,
+            _ when deadline.IsCancellationRequested => isRead ? Problem.ReadTimedOut : Problem.WriteTimedOut,
+            _ => isRead ? Problem.ReadResponseLost : Problem.WriteResponseLost,
         };
+        var problem = cause.WithUnresponsive(attempts.ListUnresponsive());
         logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);
         return problem.ToResponse();
 
-        Task<SendResult> AttemptAsync(Attempt attempt) =>
-            SendResult.OfAsync(SendToAsync(attempt.Node, attempt.Cancelled), attempt.Node, attempt.Cancelled);
+        Task<SendResult> AttemptAsync(Attempt attempt) => attempts.Add(
+            attempt.Node.Name, SendResult.OfAsync(SendToAsync(attempt.Node, attempt.Cancelled), attempt.Node, attempt.Cancelled));
 
         async Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
         {

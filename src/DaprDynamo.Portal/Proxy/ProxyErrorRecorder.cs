@@ -19,6 +19,9 @@ internal sealed class ProxyErrorRecorder(ActivityLog activity, TraceLog traces, 
     /// <summary>The ID under which nodes count the errors that they return to this portal.</summary>
     internal string PortalId => activity.PortalErrors.PortalId;
 
+    /// <summary>The log that receives the nodes' reports of the portal's requests.</summary>
+    internal TraceLog Traces => traces;
+
     public void OnCompleted(in CompletedKeyRequest request)
     {
         if (!request.IsError)

@@ -51,6 +51,8 @@ internal static class MembersCommand
         response.ChangeWaitsFor,
         .. response.Members.Where(member => member is { IsSelf: false, ChangeWaitsFor: not null })
             .Select(member => $"{member.NodeId} is waiting: {member.ChangeWaitsFor}"),
+        .. response.Members.Where(MemberConditions.IsWaitingToLeave).Select(member =>
+            $"{member.NodeId} leaves as soon as it can. To keep it, run 'daprdynamo leave {member.NodeId} --cancel'."),
         .. response.Members.Select(member => member.Warning),
         response.Zones?.Warning,
     ];
@@ -80,7 +82,13 @@ internal static class MembersCommand
             _ => "yellow",
         };
         var progress = member.Transfer is { } copy ? $", {copy.PartitionsDone} of {copy.PartitionsTotal} partitions copied" : "";
-        return $"[{color}]{MemberConditions.LabelOf(condition)}{progress}[/]";
+        var label = (condition, member.IsWaitingToLeave()) switch
+        {
+            (MemberCondition.Leaving, true) => "Waiting to leave",
+            (_, true) => $"{MemberConditions.LabelOf(condition)}, waiting to leave",
+            _ => MemberConditions.LabelOf(condition),
+        };
+        return $"[{color}]{label}{progress}[/]";
     }
 
     private static Text Cell(string text) => new(PlainText.EscapeControlCharacters(text));

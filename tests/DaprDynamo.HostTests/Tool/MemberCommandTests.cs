@@ -38,6 +38,28 @@ public sealed class MemberCommandTests
         (await tool.RunAsync("rebalance", "--json")).ShouldSucceed();
     }
 
+    [Fact]
+    public async Task Leave_that_waits_is_shown_by_every_member_until_it_is_cancelled()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await cluster.StopAsync("node-3");
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[1].Address.ToString()));
+        ToolResult? members = null;
+
+        using var accepted = await cluster[2].Http.PostAsync(new Uri("/admin/leave", UriKind.Relative), null);
+
+        await Poll.UntilAsync(async () => await IsShownAsync(), () => $"{accepted.StatusCode} {members}");
+        Assert.Contains("daprdynamo leave node-2 --cancel", members!.Messages, StringComparison.Ordinal);
+        (await tool.RunAsync("leave", "node-2", "--cancel")).ShouldSucceed();
+        await Poll.UntilAsync(async () => !await IsShownAsync(), () => $"{members}");
+
+        async Task<bool> IsShownAsync()
+        {
+            members = await tool.RunAsync("members");
+            return members.Output.Contains("waiting to leave", StringComparison.OrdinalIgnoreCase);
+        }
+    }
+
     private static async Task ShouldListMembersAsync(ToolRun tool, params string[] nodes) =>
         Assert.Equal(nodes, (await tool.RunAsync("members", "--json"))
             .ShouldSucceed().Json.EnumerateArray().Select(member => member.GetProperty("node").GetString()));

@@ -8,5 +8,14 @@ internal sealed class FakeStarter : INodeStarter
 
     public string NextId => "node-4";
 
-    public Task<string> StartAsync(string? zone, CancellationToken cancellationToken) => Task.FromResult("node-5");
+    internal int StartCount { get; private set; }
+
+    /// <summary>Completes when a node has started.</summary>
+    internal Task<string> Started { get; init; } = Task.FromResult("node-5");
+
+    public Task<string> StartAsync(string? zone, CancellationToken cancellationToken)
+    {
+        StartCount++;
+        return Started;
+    }
 }

@@ -1,4 +1,3 @@
-using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.History;
@@ -109,14 +108,17 @@ public sealed class ClusterStateHistoryTests : IDisposable
     [Fact]
     public async Task Events_that_are_read_again_after_a_restart_appear_once()
     {
-        var joined = new MemberEvent("node-4", MemberState.Ready, ChangePhase.None, IsRemoved: false) { At = HistoryRig.Start };
+        var joined = new MembershipChangeEvent("a", "node-4", MembershipChangeKind.Join, MembershipChangeStage.Completed, HistoryRig.Start)
+        {
+            At = HistoryRig.Start,
+        };
         var suspected = new HealthEvent("node-2", IsSuspect: true) { At = HistoryRig.Start, Sequence = 2 };
         _rig.Stores.Events.Add("node-1", joined);
         _rig.Stores.Events.Add("node-1", suspected);
         await _rig.RestartAsync();
 
         // This time, another node's report of the join arrives first.
-        _rig.Stores.Events.Add("node-2", joined with { At = HistoryRig.Start.AddSeconds(1) });
+        _rig.Stores.Events.Add("node-2", joined with { Sequence = 9 });
         _rig.Stores.Events.Add("node-1", suspected);
         await _rig.SaveAfterAsync(Tick);
 
@@ -140,6 +142,42 @@ public sealed class ClusterStateHistoryTests : IDisposable
 
         Assert.Equal([IncidentState.Ended, IncidentState.Interrupted], incidents.OrderBy(it => it.Kind).Select(it => it.State));
         Assert.Equal((IncidentState.Ongoing, HistoryRig.Start.AddSeconds(5)), (during.State, during.End));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Time_between_two_runs_has_no_snapshot(bool isKilled)
+    {
+        await _rig.SaveAfterAsync(Tick);
+        _rig.Clock.Advance(Tick);
+        var lastSavedAt = isKilled ? _rig.Clock.Now - Tick : _rig.Clock.Now;
+        if (!isKilled)
+        {
+            await _rig.History.SaveAsync(_rig.Snapshot, isFinal: true);
+        }
+
+        _rig.History.Dispose();
+        _rig.Clock.Advance(TimeSpan.FromSeconds(30));
+        using var next = _rig.Open(_rig.Options);
+        await next.SaveAsync(_rig.Snapshot);
+
+        Assert.NotNull(await next.ReadSnapshotAsync(lastSavedAt, CancellationToken.None));
+        Assert.Null(await next.ReadSnapshotAsync(lastSavedAt.AddSeconds(1), CancellationToken.None));
+        Assert.NotNull(await next.ReadSnapshotAsync(_rig.Clock.Now, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Summary_includes_the_operations_and_callers_of_an_earlier_run()
+    {
+        _rig.Stores.Traces.Add("node-1", [_rig.NewRequest(503) with { Operation = "list", Caller = "night-job" }]);
+        await _rig.RestartAsync();
+        _rig.Stores.Traces.Add("node-1", [_rig.NewRequest() with { Operation = "put", Caller = "shop" }]);
+
+        await _rig.History.SummarizeStoredTracesAsync();
+
+        var summary = _rig.Stores.Traces.Summary;
+        Assert.Equal(["list", "put", "night-job", "shop"], summary.Operations.Concat(summary.Callers));
     }
 
     [Fact]

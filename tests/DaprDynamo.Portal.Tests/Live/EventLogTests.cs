@@ -1,4 +1,3 @@
-using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Live;
 using Xunit;
@@ -13,13 +12,15 @@ public sealed class EventLogTests
     public void Member_change_reported_by_all_nodes_is_kept_once()
     {
         var log = new EventLog();
-        log.Add("node-1", new MemberEvent("node-6", MemberState.Pending, ChangePhase.Copying, false) { At = Start });
-        log.Add("node-2", new MemberEvent("node-6", MemberState.Pending, ChangePhase.Copying, false) { At = Start.AddSeconds(1) });
-        log.Add("node-2", new MemberEvent("node-6", MemberState.Ready, ChangePhase.None, false) { At = Start.AddSeconds(2) });
-        log.Add("node-1", new MemberEvent("node-6", MemberState.Pending, ChangePhase.Copying, false) { At = Start.AddMinutes(2) });
-        Assert.Equal(
-            [MemberState.Pending, MemberState.Ready, MemberState.Pending],
-            log.Current.Select(known => ((MemberEvent)known.Payload).State));
+        var step = new MembershipChangeEvent("first", "node-6", MembershipChangeKind.Leave, MembershipChangeStage.Copying, Start)
+        {
+            At = Start,
+        };
+        log.Add("node-1", step);
+        log.Add("node-2", step with { Sequence = 7 });
+        log.Add("node-2", step with { Stage = MembershipChangeStage.Cancelled });
+        log.Add("node-2", step with { ChangeId = "second" });
+        Assert.Equal(["first", "first", "second"], log.Current.Select(known => ((MembershipChangeEvent)known.Payload).ChangeId));
     }
 
     [Fact]

@@ -313,8 +313,9 @@ public sealed class FailoverHandlerTests
     private static async Task AssertProblemAsync(Problem problem, HttpResponseMessage response)
     {
         Assert.Equal((problem.Status, Problem.ContentType), ((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType));
-        Assert.Equal(
-            problem.Detail, JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("detail").GetString());
+        var body = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        Assert.StartsWith(problem.Detail, body.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Equal(problem.Status >= 500 && problem != Problem.Stopping, body.TryGetProperty("unresponsive", out _));
     }
 
     private static HttpRequestException ConnectionRefused() => new(HttpRequestError.ConnectionError);

@@ -28,7 +28,7 @@ internal static class IdleNode
         time ??= TimeProvider.System;
         var violations = new InvariantViolations(time, NullLogger.Instance);
         var members = await MemberTable.OpenAsync(
-            membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), violations, NullLogger.Instance, default);
+            membership, new MemoryRecordStore(settings.Space), time, violations, NullLogger.Instance, default);
         return new NodeContext(
             members, options ?? new(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance)
         {

@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -31,6 +30,6 @@ public sealed class RingEpochTests
         Assert.Equal(epoch + 1, table.Current.RingEpoch);
 
         Task<MemberTable> OpenAsync() =>
-            MemberTable.OpenAsync(options, store, new AsyncPulse(node.Time), node.Violations, NullLogger.Instance, CancellationToken.None);
+            MemberTable.OpenAsync(options, store, node.Time, node.Violations, NullLogger.Instance, CancellationToken.None);
     }
 }

@@ -199,8 +199,12 @@ public class RingChangeTests
     [Fact]
     public void Truncated_member_record_is_rejected()
     {
-        var bytes = MemberRecordCodec.Encode(MemberRecords.Of(3)["node-02"]);
-        foreach (var length in Enumerable.Range(0, bytes.Length))
+        var record = MemberRecords.Of(3)["node-02"];
+        var bytes = MemberRecordCodec.Encode(record);
+
+        // Without its changes, the record is whole: release 0.7.0 writes it that way.
+        var lengthWithoutChanges = MemberRecordCodec.Encode(record with { Changes = [] }).Length;
+        foreach (var length in Enumerable.Range(0, bytes.Length).Except([lengthWithoutChanges]))
         {
             Assert.Throws<InvalidDataException>(() => MemberRecordCodec.Decode(bytes.AsMemory(0, length)));
         }

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -208,7 +209,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         var problem = ProblemOf(failure);
         if (page.Coverage is null || problem != UnreadableKeyProblem)
         {
-            return (null, problem);
+            return (null, problem.WithUnresponsive(running.Node.Keys.FindUnresponsiveReplicas(key, failure)));
         }
 
         page.Coverage.SkipKey(key, running.Membership.Current.PreferenceListOf(key).ReplicaIds);

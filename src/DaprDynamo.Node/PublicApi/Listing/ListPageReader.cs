@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -63,7 +64,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             }
             else
             {
-                return (null, batch.IsClusterTimeUnknown ? Problem.ClusterTimeUnknown : IncompletePageProblem(batch));
+                return (null, IncompletePageProblem(batch));
             }
         }
         while (!page.IsFinished && !(page.HasAdvanced && IsHalfOfTimeoutUsed(deadline)));
@@ -107,8 +108,16 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
         return (new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage }, null);
     }
 
-    private Problem IncompletePageProblem(KeyPage page)
+    private Problem IncompletePageProblem(KeyPage page) =>
+        DescribeIncompletePage(page).WithUnresponsive(running.Node.Keys.FindUnresponsiveReplicas(page.PartitionsBelowReadQuorum));
+
+    private Problem DescribeIncompletePage(KeyPage page)
     {
+        if (page.IsClusterTimeUnknown)
+        {
+            return Problem.ClusterTimeUnknown;
+        }
+
         if (running.Node.TransportOutageReason is { } outage)
         {
             return Problem.NotServing(outage);

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -83,7 +84,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
                 // The page's keys are untouched, so a client may safely delete them in another way.
                 var lacksMajority = request is { Consistency.IsStrong: true, IsDryRun: false }
                     && problem!.Type == ProblemTypes.QuorumNotReached;
-                return Stopped(count, next, lacksMajority ? NoMajority : problem!);
+                return Stopped(count, next, lacksMajority ? NoMajority.WithUnresponsive(problem!.UnresponsiveIds) : problem!);
             }
 
             var (keys, after, _, _) = page;
@@ -168,7 +169,10 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     private static bool IsFailure(OperationResult? result) =>
         result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound or OperationStatus.ConditionFailed) };
 
-    private Problem ProblemOf(Key key, OperationResult result, ListConsistency consistency) => result.Status switch
+    private Problem ProblemOf(Key key, OperationResult result, ListConsistency consistency) =>
+        DescribeFailure(key, result, consistency).WithUnresponsive(running.Node.Keys.FindUnresponsiveReplicas(key, result));
+
+    private Problem DescribeFailure(Key key, OperationResult result, ListConsistency consistency) => result.Status switch
     {
         OperationStatus.QuorumNotReached when consistency.IsStrong && result.Effect == OperationEffect.None => NoMajority,
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },

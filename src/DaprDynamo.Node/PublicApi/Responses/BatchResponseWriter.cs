@@ -149,7 +149,8 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
 
         if (withValues)
         {
-            (outcome.WriteJsonProperties ?? outcome.Problem?.WriteExtraJsonProperties)?.Invoke(writer);
+            outcome.WriteJsonProperties?.Invoke(writer);
+            outcome.Problem?.WriteExtensions(writer);
         }
 
         if (outcome.ETag is { } tag)

@@ -5,6 +5,7 @@ using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
@@ -49,7 +50,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
             OperationStatus.Deleted when result.Versions.IsLive => PartiallyDeleted(key, result),
             OperationStatus.Deleted => Deleted,
             OperationStatus.ConditionFailed => Failed(ConditionFailed(parsed, result)),
-            _ => Failed(ProblemOf(parsed.Operation, result)),
+            _ => Failed(ProblemOf(parsed.Operation, result).WithUnresponsive(result.UnresponsiveIds)),
         };
         return outcome with
         {

@@ -34,13 +34,15 @@ internal sealed class QuorumFailure(
 
     internal int Replicas => replicaIds.Count;
 
-    /// <summary>Why the operation failed. It has a count only if unreachable replicas are the reason, because no other is exact.</summary>
+    /// <summary>
+    /// Why the operation failed. It has a count only if unreachable replicas are the reason, because no other is exact. It names no
+    /// timeout, because a lost connection ends an operation in the same way.
+    /// </summary>
     internal string Reason => (AreTooFewReachable, needsMajority) switch
     {
         (true, _) => $"{_reachable} of {Replicas} replicas can be reached, but the request needs {Needed}.",
-        (_, true) => $"The request did not get responses from {Needed} of the {Replicas} replicas in time, "
-            + "or a transaction kept the key locked.",
-        _ => $"The request did not get responses from {Needed} of the {Replicas} replicas in time.",
+        (_, true) => $"The request did not get responses from {Needed} of the {Replicas} replicas, or a transaction kept the key locked.",
+        _ => $"The request did not get responses from {Needed} of the {Replicas} replicas.",
     } + FallbackNote;
 
     private bool AreTooFewReachable => _reachable < Needed;

@@ -4,6 +4,7 @@ using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
@@ -59,7 +60,7 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles, Running
     {
         OperationStatus.ConditionFailed when result.RejectedNumber > 0 =>
             RejectionOf(parsed, result.RejectedNumber - 1, result.Outcome.Patch),
-        OperationStatus.Overloaded => TransactionProblems.Overloaded(result.BusyKey),
+        OperationStatus.Overloaded => TransactionProblems.Overloaded(result.BusyKey).WithUnresponsive(result.Outcome.UnresponsiveIds),
         OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
         OperationStatus.QuorumNotReached => MissedQuorumOf(parsed, result.Outcome),
         _ => singles.Of(AsSingleRequest(parsed), result.Outcome).Problem!,

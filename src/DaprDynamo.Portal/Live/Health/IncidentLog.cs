@@ -8,7 +8,8 @@ internal sealed class IncidentLog(TimeProvider time)
     // Nodes that start together with the portal are no incident, unless they take longer than this.
     private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(30);
 
-    private readonly long _startedAt = time.GetTimestamp();
+    // The first observation. A local cluster has none until it has started, however long that takes.
+    private long? _startedAt;
     private ImmutableList<Incident> _incidents = [];
     private ImmutableList<Incident> _restored = [];
     private string? _clusterId;
@@ -29,7 +30,8 @@ internal sealed class IncidentLog(TimeProvider time)
         var isAnotherCluster = clusterId is not null && _clusterId is not null && clusterId != _clusterId;
         _clusterId = clusterId ?? _clusterId;
         _incidents = IncidentRules.Advance(isAnotherCluster ? [] : _incidents, health, errors, steps, time.GetUtcNow());
-        _isStarting &= time.GetElapsedTime(_startedAt) < StartupGracePeriod;
+        _startedAt ??= time.GetTimestamp();
+        _isStarting &= time.GetElapsedTime(_startedAt.Value) < StartupGracePeriod;
         if (!_isStarting)
         {
             return _incidents;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
@@ -9,6 +10,12 @@ internal static class SnapshotAssessment
     private static readonly ConditionalWeakTable<ClusterSnapshot, ClusterAssessment> BySnapshot = [];
 
     internal static ClusterAssessment Assess(this ClusterSnapshot cluster) => BySnapshot.GetValue(cluster, Create);
+
+    /// <summary>Returns the nodes' report that a member waits to leave; null if there is none, or the leave has started.</summary>
+    internal static ClusterProblem? FindWaitingLeave(this ClusterSnapshot cluster, MemberResponse member) =>
+        member is { State: MemberState.Ready, IsRemoved: false }
+            ? cluster.Assess().Reports.FirstOrDefault(each => each.Kind == ClusterProblemKinds.LeaveWaiting && each.NodeId == member.NodeId)
+            : null;
 
     private static ClusterAssessment Create(ClusterSnapshot cluster)
     {

@@ -71,6 +71,30 @@ public sealed class ErrorTraceTests
         Assert.Equal(507, Assert.Single(traces.Find(failure.TraceId!)).Request.HttpStatus);
     }
 
+    [Theory]
+    [InlineData("GET", 504)]
+    [InlineData("DELETE", 502)]
+    public async Task Lost_connection_names_its_node_and_no_timeout(string method, int status)
+    {
+        await using var node = await ScriptedNode.StartAsync(context =>
+        {
+            context.Abort();
+            return Task.CompletedTask;
+        });
+        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0=node-7={node.Address}"]);
+        using var http = new HttpClient();
+        using var request = new HttpRequestMessage(new(method), new Uri(portal.Address, "/v1/cart"));
+
+        using var response = await http.SendAsync(request);
+
+        var problem = (await response.Content.ReadFromJsonAsync<ProblemResponse>())!;
+        Assert.Equal((status, "node-7"), (problem.Status, Assert.Single(problem.Unresponsive!)));
+        Assert.DoesNotContain("time", problem.Detail, StringComparison.Ordinal);
+        var traces = portal.Host.Services.GetRequiredService<TraceLog>();
+        await Poll.UntilAsync(() => traces.Current.Count > 0, () => portal.Output(30));
+        Assert.Equal(["node-7"], Assert.Single(traces.Current).UnresponsiveIds);
+    }
+
     private static async Task<string> SendFailingRequestAsync(TestPortal portal)
     {
         using var http = new HttpClient();

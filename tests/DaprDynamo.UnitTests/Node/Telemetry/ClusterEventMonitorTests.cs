@@ -13,7 +13,7 @@ public class ClusterEventMonitorTests
     {
         // The node is never started, so every attempt to read its members throws.
         await using var running = new RunningNode(
-            new(), null!, null!, null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
+            new(), null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
         var log = new FakeLogger<ClusterEventMonitor>();
         using var watch = new ClusterEventMonitor(running, new EventViews(10), TimeProvider.System, new(TimeProvider.System, log));
 

@@ -73,7 +73,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
         Assert.StartsWith((from + lead).ToString("HH:mm:ss", CultureInfo.InvariantCulture), shown[0], StringComparison.Ordinal);
 
         await errors.PressAsync("Enter");
-        await tab.ExpectUrlAsync(@"/traces\?node=node-1&operation=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z&failures=1");
+        await tab.ExpectUrlAsync(@"/traces\?source=node-1&operation=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z&failures=1&counted=all");
         tab.AssertNoErrors();
     }
 

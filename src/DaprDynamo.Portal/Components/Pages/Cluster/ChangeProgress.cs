@@ -39,6 +39,9 @@ public sealed record ChangeProgress(
     /// <summary>Whether a new node is running, but has not been admitted to the ring yet.</summary>
     public bool IsWaitingToJoin { get; init; }
 
+    /// <summary>Whether the member has accepted the request to leave, but cannot start yet.</summary>
+    public bool IsWaitingToLeave { get; init; }
+
     /// <summary>Why the change is blocked, and the remedy, as sentences; null if no obstacle is known.</summary>
     public string? Obstacle { get; init; }
 
@@ -65,7 +68,11 @@ public sealed record ChangeProgress(
         };
         var obstacle = member is null ? null : HealthWording.ExplainWait(member, cluster);
         var advice = HealthWording.AdviseRecovery(cluster) is { } remedy ? $" {remedy}" : null;
-        return progress with { Obstacle = obstacle is null ? cluster.Members?.ChangeWaitsFor : obstacle + advice };
+        return progress with
+        {
+            Obstacle = obstacle is null ? cluster.Members?.ChangeWaitsFor : obstacle + advice,
+            IsWaitingToLeave = change.Kind == RingChangeKind.Leave && member is not null && cluster.FindWaitingLeave(member) is not null,
+        };
     }
 
     private static ChangeProgress ComputeJoinProgress(

@@ -21,7 +21,10 @@ public sealed record MemberView
     public Tone Tone => MemberStates.Of(Condition).Tone;
 
     /// <summary>The condition's label, such as <c>joining</c>.</summary>
-    public string State => MemberStates.Of(Condition).Label;
+    public string State => IsWaitingToLeave && Condition == MemberCondition.Leaving ? "waiting to leave" : MemberStates.Of(Condition).Label;
+
+    /// <summary>Whether the member was asked to leave, but cannot start yet.</summary>
+    public bool IsWaitingToLeave { get; init; }
 
     /// <summary>A short explanation of the state; null if none is needed.</summary>
     public required string? Reason { get; init; }
@@ -70,7 +73,7 @@ public sealed record MemberView
         { ClusterNeedsRecovery: true } => [],
         { IsCurrentMember: true, IsResponsive: false } =>
             [new(RingChangeKind.Replace, Member.NodeId), new(RingChangeKind.Remove, Member.NodeId)],
-        { IsReadyAndIdle: true } => [new(RingChangeKind.Leave, Member.NodeId)],
+        { IsReadyAndIdle: true, IsWaitingToLeave: false } => [new(RingChangeKind.Leave, Member.NodeId)],
         _ => [],
     };
 
@@ -140,6 +143,7 @@ public sealed record MemberView
                 Node = node,
                 ClusterNeedsRecovery = assessment.Has(ClusterProblemKinds.MostMembersDown),
                 Condition = condition,
+                IsWaitingToLeave = snapshot.FindWaitingLeave(member) is not null,
                 Reason = DescribeStateReason(member, node, snapshot, zone ?? BrowserZone.Utc),
                 PrimaryPartitionCount = load?.Primaries ?? 0,
                 StoredPartitionCount = load?.ReplicaPartitions ?? 0,

@@ -1,4 +1,3 @@
-using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Shared;
@@ -13,9 +12,6 @@ namespace DaprDynamo.Portal.Components.Pages.Events;
 /// </summary>
 public sealed class EventTimeline
 {
-    // How long after a ring change has finished further reports still count as part of it. Nodes learn of its steps at different times.
-    private static readonly TimeSpan LateRingChangeReportWindow = TimeSpan.FromSeconds(10);
-
     // An outage or a hint backlog that had ended this long before a new report is a separate event. The timeline spans a day, so without
     // this limit it would merge unrelated incidents.
     private static readonly TimeSpan NewIncidentAfter = TimeSpan.FromMinutes(5);
@@ -25,9 +21,6 @@ public sealed class EventTimeline
 
     private readonly IReadOnlyList<Incident> _incidents;
     private readonly List<TimelineEvent> _events = [];
-    private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _removedIds = new(StringComparer.Ordinal);
     private readonly Dictionary<string, OpenOutage> _outages = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HintBacklog> _hintBacklogs = new(StringComparer.Ordinal);
 
@@ -40,12 +33,14 @@ public sealed class EventTimeline
     {
         ArgumentNullException.ThrowIfNull(events);
         var timeline = new EventTimeline(incidents);
-        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At))
+        var oldestFirst = events.OrderBy(clusterEvent => clusterEvent.Payload.At).ToList();
+        foreach (var clusterEvent in oldestFirst)
         {
             timeline.Add(clusterEvent);
         }
 
-        return [.. timeline._events.Concat(incidents.Select(TimelineEvent.Of)).OrderByDescending(entry => entry.UpdatedAt)];
+        var entries = timeline._events.Concat(MembershipTimeline.Of(oldestFirst)).Concat(incidents.Select(TimelineEvent.Of));
+        return [.. entries.OrderByDescending(entry => entry.UpdatedAt)];
     }
 
     /// <summary>Returns whether a report comes from, or is about, a node that had a fault in an incident at that time.</summary>
@@ -57,18 +52,14 @@ public sealed class EventTimeline
     {
         switch (clusterEvent.Payload)
         {
-            case MemberEvent member:
-                AddMemberStateTransition(clusterEvent, member);
-                FinishOutageOfFormerMember(member);
+            case MembershipChangeEvent { Change: MembershipChangeKind.Removal, Stage: MembershipChangeStage.Completed } removal:
+                FinishOutageOfFormerMember(removal.NodeId, removal.At);
                 break;
-            case TransferEvent { PartitionsTotal: > 0 } transfer when _ringChangesByNode.TryGetValue(transfer.NodeId, out var change):
-                var step = _events[change.Index].Steps[^1].Sentence.TrimEnd('.');
-                _events[change.Index] = _events[change.Index] with
-                {
-                    UpdatedAt = transfer.At,
-                    Message = string.Create(
-                        CultureInfo.InvariantCulture, $"{step}: {transfer.PartitionsDone} of {transfer.PartitionsTotal}."),
-                };
+            case MembershipChangeEvent { Replaces: { } replacedId, Stage: MembershipChangeStage.Completed } replacement:
+                FinishOutageOfFormerMember(replacedId, replacement.At);
+                break;
+            case MemberEvent { State: MemberState.Left } member:
+                FinishOutageOfFormerMember(member.NodeId, member.At);
                 break;
             case HealthEvent health when _outages.ContainsKey(health.NodeId) || !IsPartOfIncident(clusterEvent, health.NodeId):
                 AddHealthReport(clusterEvent, health);
@@ -78,76 +69,6 @@ public sealed class EventTimeline
                 break;
             default:
                 break;
-        }
-    }
-
-    /// <summary>
-    /// Adds a member's state transition to the timeline event for its current join, leave or other ring change, or creates that event.
-    /// </summary>
-    private void AddMemberStateTransition(ClusterEvent clusterEvent, MemberEvent member)
-    {
-        var isFinished =
-            member is { IsRemoved: true } or { State: MemberState.Left } or { State: MemberState.Ready, Phase: ChangePhase.None };
-        var isLateReport = !isFinished
-            && member.State is not (MemberState.New or MemberState.Pending or MemberState.Leaving)
-            && member.At - _lastChangeFinishedAt.GetValueOrDefault(member.NodeId) < LateRingChangeReportWindow;
-
-        // A node that starts reports every member as ready, although nothing has changed for them.
-        var isRepeatedReady = member is { IsRemoved: false, State: MemberState.Ready, Phase: ChangePhase.None }
-            && _lastChangeFinishedAt.ContainsKey(member.NodeId) && !_ringChangesByNode.ContainsKey(member.NodeId);
-
-        // A removed member still passes through the states of a leave while other nodes copy its data.
-        var isRepeatedRemoval = member.IsRemoved && _removedIds.Contains(member.NodeId);
-        if (isLateReport || isRepeatedReady || isRepeatedRemoval)
-        {
-            return;
-        }
-
-        if (member.IsRemoved)
-        {
-            _removedIds.Add(member.NodeId);
-        }
-        else
-        {
-            _removedIds.Remove(member.NodeId);
-        }
-
-        if (EventMessage.Format(clusterEvent) is not { } message)
-        {
-            return;
-        }
-
-        var isNew = !_ringChangesByNode.Remove(member.NodeId, out var change);
-        if (isNew)
-        {
-            change.Index = _events.Count;
-            _events.Add(CreateEvent(clusterEvent, EventKind.Change, member.NodeId));
-        }
-
-        change.Verb = member.State switch
-        {
-            MemberState.New or MemberState.Pending => "joined",
-            MemberState.Leaving or MemberState.Left => "left",
-            _ => change.Verb ?? "rebalanced",
-        };
-        var existing = _events[change.Index];
-        _events[change.Index] = existing with
-        {
-            UpdatedAt = member.At,
-            State = isFinished ? IncidentState.Ended : IncidentState.Ongoing,
-            Tone = isFinished ? Tone.Good : Tone.Busy,
-            Message = !isFinished || isNew || member.IsRemoved
-                ? message
-                : $"{member.NodeId} {change.Verb} in {DisplayFormat.Duration((member.At - existing.StartedAt).TotalSeconds)}.",
-            Steps = [.. existing.Steps, (member.At, message)],
-        };
-        if (isFinished)
-        {
-            _lastChangeFinishedAt[member.NodeId] = member.At;
-        }
-        else
-        {
-            _ringChangesByNode[member.NodeId] = change;
         }
     }
 
@@ -186,7 +107,7 @@ public sealed class EventTimeline
             Message = outage.HasEnded
                 ? DescribeRecovery(existing, health.At)
                 : $"{health.NodeId} is not responding to {string.Join(", ", outage.ReporterIds.Order(NodePalette.NaturalOrder))}.",
-            Steps = [.. existing.Steps, (health.At, EventMessage.Format(clusterEvent)!)],
+            Steps = [.. existing.Steps, (health.At, EventMessage.Of(health, clusterEvent.NodeId))],
         };
         if (outage.HasEnded)
         {
@@ -214,22 +135,21 @@ public sealed class EventTimeline
         }
     }
 
-    private void FinishOutageOfFormerMember(MemberEvent member)
+    private void FinishOutageOfFormerMember(string nodeId, DateTimeOffset at)
     {
-        if (member.State != MemberState.Left || _outages.GetValueOrDefault(member.NodeId) is not { } outage)
+        if (!_outages.Remove(nodeId, out var outage))
         {
             return;
         }
 
         var existing = _events[outage.EventIndex];
-        var duration = DisplayFormat.Duration((member.At - existing.StartedAt).TotalSeconds);
+        var duration = DisplayFormat.Duration((at - existing.StartedAt).TotalSeconds);
         _events[outage.EventIndex] = existing with
         {
-            UpdatedAt = member.At,
+            UpdatedAt = at,
             State = IncidentState.Ended,
-            Message = $"{member.NodeId} did not respond for {duration}, and is no longer a member.",
+            Message = $"{nodeId} did not respond for {duration}, and is no longer a member.",
         };
-        _outages.Remove(member.NodeId);
     }
 
     private static string DescribeRecovery(TimelineEvent outage, DateTimeOffset at) =>

@@ -35,7 +35,7 @@ public sealed record ErrorTotals(IReadOnlyList<int> Statuses, IReadOnlyList<Sour
         429 => "Too many requests",
         502 => "Bad response from a node",
         503 => "Unavailable or overloaded",
-        504 => "Timed out, outcome unknown",
+        504 => "Too few responses",
         507 => "Disk full",
         UnreportedStatus => "Status not recorded",
         _ => "Server error",

@@ -1,3 +1,4 @@
+using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Live;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -14,14 +15,15 @@ public sealed record MetricsQuery(MetricsRange Range, string? NodeId = null, str
 
     /// <summary>Returns the URL of the traces of the selected node and operation.</summary>
     public string GetTracesHref() =>
-        QueryHelpers.AddQueryString("traces", new Dictionary<string, string?> { ["node"] = NodeId, ["operation"] = Operation });
+        QueryHelpers.AddQueryString("traces", new Dictionary<string, string?> { ["source"] = NodeId, ["operation"] = Operation });
 
     /// <summary>Returns the URL of the failed and rejected requests of the selected node and operation in a time range.</summary>
-    public string GetErrorTracesHref(DateTimeOffset from, DateTimeOffset to) => QueryHelpers.AddQueryString(
+    public string GetErrorTracesHref(CountedErrors errors, DateTimeOffset from, DateTimeOffset to) => QueryHelpers.AddQueryString(
         GetTracesHref(),
         new Dictionary<string, string?>
         {
             ["failures"] = "1",
+            ["counted"] = errors.ToString().ToLowerInvariant(),
             ["from"] = MetricsRange.FormatForUrl(from),
             ["to"] = MetricsRange.FormatForUrl(to),
         });

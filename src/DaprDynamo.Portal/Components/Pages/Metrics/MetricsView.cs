@@ -1,5 +1,6 @@
 using DaprDynamo.Portal.Components.Charts;
 using DaprDynamo.Portal.Components.Pages.Events;
+using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 
@@ -114,8 +115,8 @@ public sealed class MetricsView
     public string ErrorTracesHref => GetErrorTracesHref(Query.NodeId);
 
     /// <summary>Returns the URL of the traces of the errors that the totals count for one source, or for all if the ID is null.</summary>
-    public string GetErrorTracesHref(string? sourceId) =>
-        (Query with { NodeId = sourceId }).GetErrorTracesHref(Times.Start - MaxCountingDelay, To);
+    public string GetErrorTracesHref(string? sourceId, CountedErrors errors = CountedErrors.All) =>
+        (Query with { NodeId = sourceId }).GetErrorTracesHref(errors, Times.Start - MaxCountingDelay, To);
 
     /// <summary>Returns the duration of one of several consecutive steps.</summary>
     internal static TimeSpan StepDurationOf(IReadOnlyList<ActivityStep> steps) =>

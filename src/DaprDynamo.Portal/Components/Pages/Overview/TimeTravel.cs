@@ -77,7 +77,8 @@ internal sealed class TimeTravel(PortalHistory history, Action onShownChanged)
             ? (current + MinEventDistance, now - EventEffectDelay)
             : ((history.Oldest ?? now) - EventEffectDelay, current - MinEventDistance);
         var events = from < to ? await history.ReadEventsAsync(from, to, cancellationToken) : [];
-        var times = events.Where(one => one.Payload is HealthEvent or MemberEvent).Select(one => (DateTimeOffset?)one.Payload.At);
+        var times = events.Where(one => one.Payload is HealthEvent or MembershipChangeEvent or MemberEvent)
+            .Select(one => (DateTimeOffset?)one.Payload.At);
         return (isForward ? times.Min() : times.Max()) + EventEffectDelay;
     }
 

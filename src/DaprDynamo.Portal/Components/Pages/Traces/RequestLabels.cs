@@ -81,7 +81,7 @@ public static class RequestLabels
             RequestCallOutcome.Ok => (Tone.Good, "responded"),
             RequestCallOutcome.GivenUp => (Tone.Unknown, "no longer needed"),
             RequestCallOutcome.Unreachable => (Tone.Bad, "unreachable"),
-            RequestCallOutcome.NoAnswer => (Tone.Bad, "timed out"),
+            RequestCallOutcome.NoAnswer => (Tone.Bad, "no response"),
             RequestCallOutcome.Overloaded => (Tone.Bad, "overloaded"),
             RequestCallOutcome.StoreFull => (Tone.Bad, "disk full"),
             RequestCallOutcome.Refused => (Tone.Bad, "rejected"),

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 
@@ -34,7 +35,7 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
         var isUnsuccessful = trace.Request.IsFailure
             || trace.Request.Status is RequestStatus.GivenUp or RequestStatus.NotServing or RequestStatus.TooManySiblings;
         return isUnsuccessful
-            ? (TraceLabels.OutcomeOf(trace).Tone, DescribeFailure(trace.NodeReports[^1].Request, trace.NodeReports[^1].NodeId, calls))
+            ? (TraceLabels.OutcomeOf(trace).Tone, DescribeFailure(trace, calls))
             : DescribeHintOrHedge(calls) ?? DescribeRetry(trace) ?? DescribeSlowness(trace)
                 ?? DescribeConflict(trace.Request) ?? (Tone.Good, DescribeNormalRequest(trace));
     }
@@ -53,7 +54,7 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             { } relayedStatus when trace.NodeId == RequestTrace.PortalId && request.Coordinator != RequestTrace.PortalId =>
                 (tone, $"{request.Coordinator} responded with {TraceLabels.OfHttpStatus(relayedStatus)}, but did not report a trace"),
             >= StatusCodes.Status400BadRequest and var status when !TraceLabels.IsExplainedByKeyOperation(trace) || trace.IsError =>
-                (tone, $"{host} responded with {TraceLabels.OfHttpStatus(status)}"),
+                (tone, $"{host} responded with {TraceLabels.OfHttpStatus(status)}{DescribeFaults(trace, calls: [])}"),
 
             // Failures displace successes from the rows, so a failure can be omitted only if every row is one.
             _ when failed.Count > 0 => (Tone.Bad, (failed.Count == request.Rows?.Count && request.OmittedRows > 0 ? "at least " : "")
@@ -66,31 +67,57 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
         };
     }
 
-    private static string DescribeFailure(RequestEvent request, string nodeId, List<RequestCall> calls) => request.Status switch
+    /// <summary>Describes the result that the client got. A coordinator's own result can differ, as when its response was lost.</summary>
+    private static string DescribeFailure(RequestTrace trace, List<RequestCall> calls)
     {
-        RequestStatus.QuorumNotReached =>
-            $"the quorum of {request.Needed} was not reached{DescribeUnresponsive(calls)}"
-            + (request.Verb == RequestVerbs.Get ? "" : ". The write may still take effect"),
-        RequestStatus.GivenUp => $"the client cancelled the request{DescribeUnresponsive(calls)}",
-        RequestStatus.Overloaded => $"{nodeId} was overloaded",
-        RequestStatus.StoreFull => "the disk is full"
-            + (JoinNodeIds(calls.Where(call => call.Outcome == RequestCallOutcome.StoreFull)) is { Length: > 0 } full ? $" on {full}" : ""),
-        RequestStatus.NotServing => $"{nodeId} is not ready yet",
-        RequestStatus.NotSupportedYet => "a node runs an older release that does not support this operation",
-        RequestStatus.TooManySiblings => $"the key has {DisplayFormat.Count(request.Siblings, "sibling")}; merge them before writing again",
-        _ => $"internal error on {nodeId}; see its log",
-    };
+        var request = trace.Request;
+        var nodeId = trace.NodeReports.Last(report => report.Request.Status == request.Status).NodeId;
+        var cause = request.Status switch
+        {
+            RequestStatus.QuorumNotReached => $"the quorum{(request.Needed > 0 ? $" of {request.Needed}" : "")} was not reached",
+            RequestStatus.GivenUp => "the client cancelled the request",
+            RequestStatus.Overloaded => $"{nodeId} was overloaded",
+            RequestStatus.StoreFull => $"the disk is full{DescribeFullDisks(calls)}",
+            RequestStatus.NotServing => $"{nodeId} is not ready yet",
+            RequestStatus.NotSupportedYet => "a node runs an older release that does not support this operation",
+            RequestStatus.TooManySiblings =>
+                $"the key has {DisplayFormat.Count(request.Siblings, "sibling")}; merge them before writing again",
+            _ => $"internal error on {nodeId}; see its log",
+        };
+        var effect = request.MayTakeEffect switch
+        {
+            true => ". The write may still take effect",
+            false => ". Nothing was changed",
+            null => "",
+        };
 
-    /// <summary>Lists the nodes that did not respond successfully, each with its call's outcome.</summary>
-    private static string DescribeUnresponsive(List<RequestCall> calls)
+        // A step of a transaction names its proposer, which only reports the failure of the replicas.
+        var hasAwaitedReplicas = request is { IsTransaction: false, Status: RequestStatus.QuorumNotReached or RequestStatus.GivenUp };
+        var direct = calls.Where(call => hasAwaitedReplicas && call.Kind is not (RequestCallKind.Repair or RequestCallKind.Coordinate));
+        return cause + DescribeFaults(trace, direct) + effect;
+    }
+
+    private static string DescribeFullDisks(List<RequestCall> calls)
     {
-        var unresponsive = calls
-            .Where(call => call is { Kind: not (RequestCallKind.Repair or RequestCallKind.Coordinate), Outcome: not RequestCallOutcome.Ok })
-            .DistinctBy(call => call.NodeId)
-            .Select(call => call.Outcome is null or RequestCallOutcome.GivenUp
-                ? $"{call.NodeId} had not responded"
-                : $"{call.NodeId} ({RequestLabels.OfOutcome(call).Label})").ToList();
-        return unresponsive.Count == 0 ? "" : $"; {string.Join(", ", unresponsive)}";
+        var nodeIds = calls.Where(call => call.Outcome == RequestCallOutcome.StoreFull).Select(call => call.NodeId).Distinct().ToList();
+        return nodeIds.Count == 0 ? "" : $" on {string.Join(", ", nodeIds)}";
+    }
+
+    /// <summary>Lists the nodes that were reported as down or silent, and then those whose calls have failed in another way.</summary>
+    private static string DescribeFaults(RequestTrace trace, IEnumerable<RequestCall> calls)
+    {
+        // A request ends as soon as its quorum is out of reach, so a call that it has abandoned shows no fault.
+        var isCancelled = trace.Request.Status == RequestStatus.GivenUp;
+        var unresponsiveIds = trace.UnresponsiveIds;
+        var faults = calls
+            .Where(call => call.Outcome != RequestCallOutcome.Ok && (isCancelled || !IsAbandoned(call)))
+            .ExceptBy(unresponsiveIds, call => call.NodeId)
+            .Select(call => $"{call.NodeId} {(IsAbandoned(call) ? "had not responded" : $"({RequestLabels.OfOutcome(call).Label})")}")
+            .ToList();
+        var silent = unresponsiveIds.Count == 0 ? "" : $"; {ProblemText.ListNodes(unresponsiveIds)} did not respond";
+        return silent + (faults.Count == 0 ? "" : $"; {string.Join(", ", faults)}");
+
+        static bool IsAbandoned(RequestCall call) => call.Outcome is null or RequestCallOutcome.GivenUp;
     }
 
     /// <summary>Explains a hint or a hedged call; returns null if the request had neither.</summary>
@@ -196,7 +223,4 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             _ => $"{trace.NodeId} is not a replica of the key, so it forwarded the request to {forward.NodeId}",
         };
     }
-
-    private static string JoinNodeIds(IEnumerable<RequestCall> calls) =>
-        string.Join(", ", calls.Select(call => call.NodeId).Distinct(StringComparer.Ordinal));
 }

@@ -1,8 +1,35 @@
 using System.Globalization;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Traces;
+
+/// <summary>How a <see cref="TraceFilter"/> compares keys.</summary>
+public enum KeyMatch
+{
+    /// <summary>The key or prefix contains the text, ignoring case.</summary>
+    Contains,
+
+    /// <summary>The key is the text.</summary>
+    Exact,
+
+    /// <summary>The key starts with the text.</summary>
+    Prefix,
+}
+
+/// <summary>The error responses that clients got, as the Metrics page counts them.</summary>
+public enum CountedErrors
+{
+    /// <summary>Those that failed or were rejected.</summary>
+    All,
+
+    /// <summary>Those with 5xx.</summary>
+    Failed,
+
+    /// <summary>Those with 401, 403 or 429.</summary>
+    Rejected,
+}
 
 /// <summary>The filter of the traces page. A request must match all conditions that are set.</summary>
 public sealed record TraceFilter
@@ -20,10 +47,19 @@ public sealed record TraceFilter
     /// <summary>The verb of the request, or of one of its rows; null for all.</summary>
     public string? Verb { get; init; }
 
-    /// <summary>Text that the key, or a listed key of a transaction, must contain, ignoring case; null for any key.</summary>
+    /// <summary>Text that the key, or a listed key of a transaction, must match; null for any key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>A node that handled the request, was called, or was replaced by a fallback; null for any node.</summary>
+    /// <summary>How <see cref="Key"/> is compared.</summary>
+    public KeyMatch Match { get; init; }
+
+    /// <summary>The node that created the response, or <see cref="RequestTrace.PortalId"/>; null for any.</summary>
+    public string? SourceId { get; init; }
+
+    /// <summary>The errors to match, without coordinators' reports, unused responses and failures inside batches; null for any.</summary>
+    public CountedErrors? Counted { get; init; }
+
+    /// <summary>A node that handled the request, was called, did not respond, or was replaced by a fallback; null for any node.</summary>
     public string? NodeId { get; init; }
 
     /// <summary>The request's status; null for any.</summary>
@@ -65,9 +101,10 @@ public sealed record TraceFilter
             Verb = NullIfBlank(query("verb")),
             Key = query("key") is { Length: > 0 } key ? key : null,
             NodeId = NullIfBlank(query("node")),
-            Status = Enum.TryParse<RequestStatus>(query("status"), ignoreCase: true, out var status) && Enum.IsDefined(status)
-                ? status
-                : null,
+            Match = ParseEnum<KeyMatch>(query("match")) ?? KeyMatch.Contains,
+            SourceId = NullIfBlank(query("source")),
+            Counted = ParseEnum<CountedErrors>(query("counted")),
+            Status = ParseEnum<RequestStatus>(query("status")),
             FailuresOnly = IsSet(query("failures")),
             ConflictsOnly = IsSet(query("conflicts")),
             HedgedOnly = IsSet(query("hedged")),
@@ -89,7 +126,10 @@ public sealed record TraceFilter
         ["caller"] = Caller,
         ["verb"] = Verb,
         ["key"] = Key,
+        ["match"] = Match == KeyMatch.Contains ? null : Match.ToString().ToLowerInvariant(),
         ["node"] = NodeId,
+        ["source"] = SourceId,
+        ["counted"] = Counted?.ToString().ToLowerInvariant(),
         ["status"] = Status?.ToString(),
         ["failures"] = FailuresOnly ? "1" : null,
         ["conflicts"] = ConflictsOnly ? "1" : null,
@@ -107,6 +147,8 @@ public sealed record TraceFilter
     {
         ArgumentNullException.ThrowIfNull(trace);
         return (!(FailuresOnly || trace.IsPartial) || trace.IsError)
+            && (Counted is null || IsCounted(trace.ClientStatus ?? 0))
+            && (SourceId is null || (trace.SourceId == SourceId && !trace.IsPartial))
             && (Operation is null || trace.Operation == Operation)
             && (Caller is null || trace.Caller == Caller)
             && (MinDurationMs is null || trace.LatencyMs >= MinDurationMs)
@@ -119,6 +161,9 @@ public sealed record TraceFilter
     }
 
     private static bool IsSet(string? text) => text is "1" or "true";
+
+    private static T? ParseEnum<T>(string? text)
+        where T : struct, Enum => Enum.TryParse<T>(text, ignoreCase: true, out var value) && Enum.IsDefined(value) ? value : null;
 
     private static string? NullIfBlank(string? text) => string.IsNullOrWhiteSpace(text) ? null : text.Trim();
 
@@ -138,13 +183,30 @@ public sealed record TraceFilter
         (Verb is null || operation.Verb == Verb)
         && (Status is null || operation.Status == Status)
         && (!ConflictsOnly || operation.Siblings > 1)
-        && (Key is null || AcceptsKey(operation.Key) || operation.Transaction?.Keys.Any(listed => AcceptsKey(listed.Key)) == true);
+        && (Key is null || AcceptsOwnKey(operation) || operation.Transaction?.Keys.Any(listed => AcceptsKey(listed.Key)) == true);
 
-    private bool AcceptsKey(string key) => key.Contains(Key!, StringComparison.OrdinalIgnoreCase);
+    // A list has its prefix in place of a key. The hot keys and prefixes count no lists.
+    private bool AcceptsOwnKey(RequestEvent operation) =>
+        AcceptsKey(operation.Key) && (Match == KeyMatch.Contains || RequestVerbs.All.Contains(operation.Verb));
+
+    private bool AcceptsKey(string key) => Match switch
+    {
+        KeyMatch.Exact => key == Key,
+        KeyMatch.Prefix => key.StartsWith(Key!, StringComparison.Ordinal),
+        _ => key.Contains(Key!, StringComparison.OrdinalIgnoreCase),
+    };
+
+    private bool IsCounted(int status) => Counted switch
+    {
+        CountedErrors.Failed => ResponseStatuses.IsFailed(status),
+        CountedErrors.Rejected => ResponseStatuses.IsRejected(status),
+        _ => ResponseStatuses.IsError(status),
+    };
 
     private bool InvolvesNode(RequestTrace trace) =>
         trace.NodeReports.Any(part => part.NodeId == NodeId)
         || trace.Request.Coordinator == NodeId
         || trace.KeyOperations.Any(operation => operation.Coordinator == NodeId)
+        || trace.UnresponsiveIds.Contains(NodeId)
         || trace.AllCalls.Any(call => call.NodeId == NodeId || call.ServesId == NodeId);
 }

@@ -166,6 +166,46 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     }
 
     [Fact]
+    public async Task Double_click_starts_one_node()
+    {
+        var started = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var starter = new FakeStarter { Started = started.Task };
+        Starter = starter;
+        var panel = RenderPanel(new RingChange(RingChangeKind.Join, "node-4"));
+        panel.WaitForAssertion(() => panel.FindButton("Start node-4"));
+        var confirm = panel.FindComponent<ChangeConfirmation>().Instance.OnConfirm;
+
+        await panel.InvokeAsync(() =>
+        {
+            var clicks = Task.WhenAll(confirm.InvokeAsync(false), confirm.InvokeAsync(false));
+            started.SetResult("node-4");
+            return clicks;
+        });
+
+        Assert.Equal(1, starter.StartCount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Leave_that_waits_for_a_majority_can_be_cancelled_on_both_pages(bool isNodePage)
+    {
+        Cluster.Update(cluster => cluster.WithDead("node-2", "node-3")
+            .With("node-1", member => member with { IsLeaveRequested = true, ChangeWaitsFor = "No majority." }).WithProblems());
+        Render<MudBlazor.MudPopoverProvider>();
+        var page = isNodePage
+            ? Render<NodePage>(parameters => parameters.Add(it => it.NodeId, "node-1")).FindComponent<WaitingLeaves>()
+            : Render<ClusterPage>().FindComponent<WaitingLeaves>();
+        Assert.Contains("No majority.", page.Markup, StringComparison.Ordinal);
+        Assert.Equal("waiting to leave", MemberView.Of(Cluster.Current)[0].State);
+
+        await page.PressAsync("Cancel the leave");
+
+        Assert.Contains("POST /admin/leave/cancel", Nodes.Requests);
+        Assert.Equal(["operator: cancel the leave of node-1: done"], await ReadAuditAsync());
+    }
+
+    [Fact]
     public void Panel_shows_a_running_change_that_was_started_elsewhere()
     {
         Cluster.Update(

@@ -7,6 +7,8 @@ using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using Xunit;
+using static DaprDynamo.Contracts.Telemetry.MembershipChangeKind;
+using static DaprDynamo.Contracts.Telemetry.MembershipChangeStage;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Events;
 
@@ -22,35 +24,47 @@ public sealed class EventTimelineTests
     [Fact]
     public void Node_join_is_shown_as_one_event_with_its_steps()
     {
-        AddEvent("node-1", Member("node-6", MemberState.New, ChangePhase.None, 0));
-        AddEvent("node-1", Member("node-6", MemberState.Pending, ChangePhase.Copying, 1));
+        AddEvent("node-1", Step("node-6", Join, Waiting, 0));
+        AddEvent("node-1", Step("node-6", Join, Copying, 1));
         AddEvent("node-2", new TransferEvent("node-6", 49, 126, 1000) { At = Start.AddSeconds(2) });
         var joining = Assert.Single(Timeline);
         Assert.Equal((Tone.Busy, "node-6 is joining and copying its partitions: 49 of 126."), (joining.Tone, joining.Message));
 
-        AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 12));
+        AddEvent("node-1", Step("node-6", Join, Completed, 12));
         var joined = Assert.Single(Timeline);
         Assert.Equal((Tone.Good, "node-6 joined in 12 s.", 3, joining.Id), (joined.Tone, joined.Message, joined.Steps.Count, joined.Id));
     }
 
     [Fact]
-    public void Late_reports_of_a_finished_join_create_no_new_event()
+    public void Recorded_outcome_outranks_late_steps_and_a_missing_outcome()
     {
-        AddEvent("node-1", Member("node-6", MemberState.Pending, ChangePhase.Copying, 1));
-        AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 3));
-        AddEvent("node-2", Member("node-6", MemberState.Ready, ChangePhase.Switched, 2));
-        AddEvent("node-3", Member("node-6", MemberState.Ready, ChangePhase.Switched, 4));
-        Assert.Equal("node-6 joined in 2 s.", Assert.Single(Timeline).Message);
+        AddEvent("node-1", Step("node-6", Leave, Cancelled, 3));
+        AddEvent("node-2", Step("node-6", Leave, Copying, 0));
+        AddEvent("node-3", Step("node-6", Leave, Unrecorded, 4));
+
+        var leave = Assert.Single(Timeline);
+        Assert.Equal(("The leave of node-6 was cancelled after 3 s.", 2), (leave.Message, leave.Steps.Count));
     }
 
     [Fact]
-    public void Leave_after_a_join_is_a_separate_event()
+    public void Change_whose_outcome_was_lost_ends_with_the_next_change_of_its_member()
     {
-        AddEvent("node-1", Member("node-6", MemberState.Pending, ChangePhase.Copying, 0));
+        AddEvent("node-6", Step("node-6", Leave, Copying, 0));
+        AddEvent("node-1", Step("node-6", Removal, Copying, 60) with { StartedAt = Start.AddSeconds(60) });
+
+        Assert.Equal([IncidentState.Ended, IncidentState.Ongoing], Timeline.OrderBy(entry => entry.StartedAt).Select(entry => entry.State));
+    }
+
+    [Fact]
+    public void States_from_an_earlier_release_are_listed_without_a_kind_or_an_outcome()
+    {
+        AddEvent("node-1", Member("node-6", MemberState.Leaving, ChangePhase.Copying, 0));
         AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 1));
-        AddEvent("node-1", Member("node-6", MemberState.Leaving, ChangePhase.Copying, 5));
-        AddEvent("node-1", Member("node-6", MemberState.Left, ChangePhase.None, 8));
-        Assert.Equal(["node-6 left in 3 s.", "node-6 joined in 1 s."], Timeline.Select(entry => entry.Message));
+        AddEvent("node-2", Member("node-6", MemberState.Ready, ChangePhase.None, 600));
+
+        var states = Assert.Single(Timeline);
+        Assert.Equal(["node-6 is leaving.", "node-6 is ready."], states.Steps.Select(step => step.Sentence));
+        Assert.Equal(Start.AddSeconds(1), states.UpdatedAt);
     }
 
     [Fact]
@@ -109,29 +123,13 @@ public sealed class EventTimelineTests
     public void Dead_node_that_is_removed_is_not_shown_as_reachable_again()
     {
         AddEvent("node-1", new HealthEvent("node-3", true) { At = Start });
-        AddEvent("node-1", new MemberEvent("node-3", MemberState.Left, ChangePhase.None, true) { At = Start.AddSeconds(30) });
+        AddEvent("node-1", Step("node-3", Removal, Completed, 30) with { StartedAt = Start.AddSeconds(30) });
         AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(30) });
 
         Assert.Equal(
             ["node-3 did not respond for 30 s, and is no longer a member.", "node-3 was removed."],
             Timeline.Select(entry => entry.Message));
         Assert.Equal([Tone.Bad, Tone.Good, Tone.Good], MetricsAnnotations.Of(Timeline, [], Start).Markers.Select(marker => marker.Tone));
-    }
-
-    [Fact]
-    public void Removal_is_one_event_although_it_has_several_states()
-    {
-        AddEvent("node-1", Member("node-3", MemberState.Leaving, ChangePhase.Copying, 0) with { IsRemoved = true });
-        AddEvent("node-1", Member("node-3", MemberState.Left, ChangePhase.None, 60) with { IsRemoved = true });
-        Assert.Single(Timeline);
-    }
-
-    [Fact]
-    public void Restarted_node_that_reports_a_ready_member_again_adds_no_event()
-    {
-        AddEvent("node-1", Member("node-2", MemberState.Ready, ChangePhase.None, 0));
-        AddEvent("node-5", Member("node-2", MemberState.Ready, ChangePhase.None, 600));
-        Assert.Equal(Start, Assert.Single(Timeline).UpdatedAt);
     }
 
     [Fact]
@@ -183,6 +181,9 @@ public sealed class EventTimelineTests
         Assert.False((filter with { Tone = Tone.Bad }).Accepts(hints));
         Assert.True(EventFilter.Of("nonsense", " ", "7").IsEmpty);
     }
+
+    private static MembershipChangeEvent Step(string nodeId, MembershipChangeKind kind, MembershipChangeStage stage, int second) =>
+        new($"{nodeId}/{kind}", nodeId, kind, stage, Start) { At = Start.AddSeconds(second) };
 
     private static MemberEvent Member(string nodeId, MemberState state, ChangePhase phase, int second) =>
         new(nodeId, state, phase, false) { At = Start.AddSeconds(second) };

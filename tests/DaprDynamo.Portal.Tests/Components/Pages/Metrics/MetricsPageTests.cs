@@ -43,7 +43,8 @@ public sealed class MetricsPageTests : PortalTestContext
         page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();
         Assert.Equal(["60", "64 ms", "2", "0", "6", "10"], tiles);
-        Assert.Matches(@"^traces\?node=node-2&operation=get&failures=1&from=.+Z&to=.+Z$", page.Find(".tiles a").GetAttribute("href"));
+        Assert.Matches(
+            @"^traces\?source=node-2&operation=get&failures=1&counted=failed&from=.+Z&to=.+Z$", page.Find(".tiles a").GetAttribute("href"));
         Assert.Equal("Key copies", page.FindAll(".tiles dt")[^1].TextContent);
         Assert.Equal("node-2", Assert.Single(page.FindComponent<NodeTotalsTable>().FindAll("tbody .node-name")).TextContent);
     }
@@ -96,7 +97,8 @@ public sealed class MetricsPageTests : PortalTestContext
 
         var card = Render<MetricsPage>().WaitForElement(".contended-keys");
 
-        Assert.Equal(["keys?key=stock", "traces?key=stock"], card.QuerySelectorAll("a").Select(link => link.GetAttribute("href")));
+        Assert.Equal(
+            ["keys?key=stock", "traces?key=stock&match=exact"], card.QuerySelectorAll("a").Select(link => link.GetAttribute("href")));
     }
 
     [Theory]
@@ -113,11 +115,12 @@ public sealed class MetricsPageTests : PortalTestContext
     public void Hot_keys_link_to_keys_and_traces_and_show_inexact_rates_as_ranges()
     {
         var list = Render<HotList>(parameters => parameters
-            .Add(it => it.Title, "Hot keys").Add(it => it.KeysParameter, "key").Add(it => it.TracesParameter, "key")
+            .Add(it => it.Title, "Hot keys").Add(it => it.KeysParameter, "key")
             .Add(it => it.Items, [new HotItem("<b>&a", 12, 0, 0.5), new HotItem("b", 3, 1.5, 0.004)]));
         Assert.Equal(["12/s 50 %", "3–4.5/s < 1 %"], list.FindAll("td.numeric").Select(cell => cell.TextContent));
         Assert.Equal(
-            ["keys?key=%3Cb%3E%26a", "traces?key=%3Cb%3E%26a"], list.FindAll("a").Take(2).Select(link => link.GetAttribute("href")));
+            ["keys?key=%3Cb%3E%26a", "traces?key=%3Cb%3E%26a&match=exact"],
+            list.FindAll("a").Take(2).Select(link => link.GetAttribute("href")));
         Assert.Empty(list.FindAll("b"));
     }
 

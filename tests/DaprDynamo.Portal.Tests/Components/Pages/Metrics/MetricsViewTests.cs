@@ -41,7 +41,7 @@ public sealed class MetricsViewTests : PortalTestContext
             ["node-1 7 0 139 0 146", "node-2 0 0 0 2 2", "Portal 0 123,456 0 0 123,456", "All 7 123,456 139 2 123,604"],
             table.FindAll("tbody tr").Select(row => string.Join(' ', row.Children.Select(cell => cell.TextContent.Trim()))));
         Assert.Equal(
-            "traces?node=node-1&failures=1&from=2026-01-02T02%3A59%3A26Z&to=2026-01-02T03%3A00%3A10Z",
+            "traces?source=node-1&failures=1&counted=all&from=2026-01-02T02%3A59%3A26Z&to=2026-01-02T03%3A00%3A10Z",
             table.Find("td a").GetAttribute("href"));
         Assert.Equal("429 (Too many requests)", view.Charts.ErrorsByStatus[0].Name);
         Assert.Equal(123_604, view.Charts.ErrorsByStatus.SelectMany(line => line.Values).Sum());

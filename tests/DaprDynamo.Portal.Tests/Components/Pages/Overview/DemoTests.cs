@@ -3,6 +3,7 @@ using System.Security.Claims;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -67,6 +68,15 @@ public sealed class DemoTests : PortalTestContext
         await bar.PressAsync("Add a node");
         Assert.Equal(
             ["operator: add node-4: started", "operator: restart node-3: done", "operator: stop node-3: done"], await ReadAuditAsync());
+    }
+
+    [Fact]
+    public async Task Removed_node_is_not_offered_for_a_restart()
+    {
+        await _local.StopAsync("node-3", CancellationToken.None);
+        Cluster.Update(cluster => cluster.With("node-3", member => member with { IsRemoved = true }));
+
+        Assert.DoesNotContain("Restart", Render<DemoBar>().Markup, StringComparison.Ordinal);
     }
 
     [Fact]

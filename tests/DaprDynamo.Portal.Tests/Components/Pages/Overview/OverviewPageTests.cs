@@ -144,7 +144,7 @@ public sealed class OverviewPageTests : PortalTestContext
     public void Error_rate_links_to_the_failures(double? share, string text, bool isWarning)
     {
         var tiles = Render<MetricTiles>(parameters => parameters.Add(it => it.Metrics, KeyMetrics.None with { ErrorRate = [share] }));
-        var tile = tiles.Find("a[href='traces?failures=1']");
+        var tile = tiles.Find("a[href='traces?failures=1&counted=all']");
         Assert.Equal((text, isWarning), (tile.QuerySelector("b")!.TextContent.Trim(), tile.ClassList.Contains("warning")));
     }
 

@@ -16,6 +16,17 @@ public sealed class TraceDiagnosisTests
             Tone.Good,
             Put(3, Call("node-1", RequestCallKind.Write, 0, 1), Call("node-2", RequestCallKind.Write, 0, 2.9)) with { QuorumMs = 2.9 });
 
+    [Theory]
+    [InlineData(true, "The write may still take effect")]
+    [InlineData(false, "Nothing was changed")]
+    public void Diagnosis_has_the_outcome_that_the_client_got_and_not_the_coordinators(bool mayTakeEffect, string effect)
+    {
+        var failure = Put(3) with { Status = RequestStatus.QuorumNotReached, IsFailure = true, MayTakeEffect = mayTakeEffect };
+        var trace = Trace(("node-1", failure with { Unresponsive = ["node-2"] }), ("node-2", Put(1) with { IsForwarded = true }));
+
+        Assert.Equal($"3 ms: the quorum of 2 was not reached; node-2 did not respond. {effect}", TraceDiagnosis.Of(trace).Text);
+    }
+
     [Fact]
     public void Diagnosis_names_the_slow_replica() => AssertDiagnosis(
         "123 ms: node-1 was slow, and its response was needed for the quorum",
@@ -90,7 +101,7 @@ public sealed class TraceDiagnosisTests
 
     [Fact]
     public void Diagnosis_of_a_failed_quorum_names_the_missing_replicas() => AssertDiagnosis(
-        "5,000 ms: the quorum of 2 was not reached; node-2 (timed out), node-3 (unreachable). The write may still take effect",
+        "5,000 ms: the quorum of 2 was not reached; node-2 (no response), node-3 (unreachable)",
         Tone.Bad,
         Put(
             5000,

@@ -57,7 +57,7 @@ public sealed class TracePageTests()
         var row = Render<TraceRow>(parameters => parameters.Add(it => it.Trace, Traces.Current[0]).Add(it => it.Href, "traces"));
 
         Assert.Equal(["keys?key=c", "keys?key=a", "keys?key=b"], page.FindAll("li .key").Select(link => link.GetAttribute("href")));
-        Assert.Equal("traces?key=c", page.Find("li:has(.rejected) .traces").GetAttribute("href"));
+        Assert.Equal("traces?key=c&match=exact", page.Find("li:has(.rejected) .traces").GetAttribute("href"));
         Assert.Equal(("c", "+2"), (row.Find(".key-text").TextContent, row.Find(".others").TextContent));
     }
 
