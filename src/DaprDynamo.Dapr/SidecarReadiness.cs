@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Dapr;
 using Dapr.Client;
 using Grpc.Core;
@@ -23,6 +24,9 @@ public sealed class SidecarReadiness(
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
+    // Windows takes two seconds to report a refused connection.
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(3);
+
     // Probe with a separate client. The SDK's health check has a fixed HTTP handler, which tries the addresses of localhost sequentially.
     private readonly HttpClient _http = new(DirectHandler.Create());
 
@@ -40,6 +44,12 @@ public sealed class SidecarReadiness(
 
     /// <summary>Called after each probe that follows the startup, so that a host can notice if the probes stop.</summary>
     public Action? OnProbed { get; set; }
+
+    /// <summary>
+    /// Called after each probe that finds the sidecar's gRPC port closed. A stopping sidecar closes that port first, and then waits without
+    /// a limit until all streams through it have ended.
+    /// </summary>
+    public Action? OnRefusingConnections { get; set; }
 
     /// <inheritdoc/>
     public override void Dispose()
@@ -70,6 +80,11 @@ public sealed class SidecarReadiness(
             }
 
             _outageReason = outage;
+            if (!probe.IsReady && await RefusesConnectionsAsync(stoppingToken).ConfigureAwait(false))
+            {
+                OnRefusingConnections?.Invoke();
+            }
+
             OnProbed?.Invoke();
         }
     }
@@ -119,6 +134,22 @@ public sealed class SidecarReadiness(
         catch (HttpRequestException)
         {
             return false;
+        }
+    }
+
+    /// <returns>False for any other failure. The streams of a slow sidecar still work, and it may be unable to open new ones.</returns>
+    private async Task<bool> RefusesConnectionsAsync(CancellationToken stopping)
+    {
+        using var timeout = new CancellationTokenSource(RefusalTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
+        try
+        {
+            await dapr.GetMetadataAsync(linked.Token).ConfigureAwait(false);
+            return false;
+        }
+        catch (Exception failure) when (failure is DaprException or OperationCanceledException)
+        {
+            return failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         }
     }
 

@@ -215,7 +215,15 @@ internal static class PeerTransport
         provider.GetRequiredService<DaprClient>(),
         provider.GetRequiredService<NodeOptions>().NodeId,
         provider.GetRequiredService<TimeProvider>(),
-        provider.GetRequiredService<ILogger<SidecarReadiness>>());
+        provider.GetRequiredService<ILogger<SidecarReadiness>>())
+    {
+        // Every link is a stream through the sidecar, so a stopping sidecar ends only after the links in both directions.
+        OnRefusingConnections = () =>
+        {
+            provider.GetRequiredService<PeerLinks>().CloseLinks();
+            provider.GetRequiredService<LinkServer>().CloseLinks();
+        },
+    };
 
     private static ConsulAgent CreateConsulAgent(IServiceProvider provider)
     {

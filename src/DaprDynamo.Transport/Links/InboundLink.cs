@@ -74,7 +74,7 @@ internal sealed class InboundLink(
         }
     }
 
-    /// <summary>Notifies the peer that this node is stopping.</summary>
+    /// <summary>Asks the peer to close the link after its last response.</summary>
     internal void SendGoAway() => _sender.Send(new FixedFrame(FrameKind.GoAway));
 
     /// <summary>

@@ -24,7 +24,7 @@ public sealed class LinkServer(
     private readonly ConcurrentDictionary<InboundLink, bool> _links = new();
     private readonly MemoryBudget _requestsInFlight = new(options.MaxReceivedSizeBytes, InboundLink.MaxSmallRequestSizeBytes, time);
     private readonly AlertLog _alerts = new(time, logger);
-    private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, time);
+    private CancellationTokenSource _aborted = new(Timeout.InfiniteTimeSpan, time);
     private volatile bool _isStopping;
 
     /// <summary>Serves a connection until it ends.</summary>
@@ -41,7 +41,7 @@ public sealed class LinkServer(
 
         // Clear the current trace context. A connection lasts for days, so its requests must not become part of the trace that opened it.
         Activity.Current = null;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, _stopped.Token);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, Volatile.Read(ref _aborted).Token);
         try
         {
             if (await AcceptAsync(pipe, from, ended.Token).ConfigureAwait(false) is not var (hello, token))
@@ -77,22 +77,29 @@ public sealed class LinkServer(
         }
     }
 
-    /// <summary>
-    /// Notifies all peers that this node is stopping. They send no new requests, and close their links after the last response.
-    /// </summary>
+    /// <summary>Closes the links, and rejects new ones, because this node is stopping.</summary>
     public void Stop()
     {
         _isStopping = true;
+        CloseLinks();
+    }
+
+    /// <summary>
+    /// Asks all peers to send no new requests on their current links, and to close them after the last response. It aborts the links that
+    /// remain after <see cref="TransportOptions.StopTimeoutMs"/>.
+    /// </summary>
+    public void CloseLinks()
+    {
+        // The previous source is left to the garbage collector, because its links use it until its timer has fired.
+        Interlocked.Exchange(ref _aborted, new(Timeout.InfiniteTimeSpan, time)).CancelAfter(options.StopTimeoutMs);
         foreach (var link in _links.Keys)
         {
             link.SendGoAway();
         }
-
-        _stopped.CancelAfter(options.StopTimeoutMs);
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _stopped.Dispose();
+    public void Dispose() => _aborted.Dispose();
 
     private async Task<(Hello Hello, LinkToken? Token)?> AcceptAsync(IDuplexPipe pipe, string from, CancellationToken closed)
     {

@@ -83,6 +83,15 @@ internal sealed class OutboundLink(
         }
     }
 
+    /// <summary>Closes the connection after its requests in flight. The next request opens a new one.</summary>
+    internal void Drain()
+    {
+        if (Volatile.Read(ref _connection) is { } connection)
+        {
+            DrainConnection(connection);
+        }
+    }
+
     /// <inheritdoc/>
     public void Execute() => _ = RunAsync();
 

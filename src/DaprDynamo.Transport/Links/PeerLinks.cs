@@ -95,6 +95,15 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
         return pending.Task;
     }
 
+    /// <summary>Closes the connections after their requests in flight. Later requests open new ones.</summary>
+    public void CloseLinks()
+    {
+        foreach (var link in _links.Values)
+        {
+            link.Drain();
+        }
+    }
+
     /// <summary>Closes the connections. Requests in flight fail.</summary>
     public void Dispose()
     {

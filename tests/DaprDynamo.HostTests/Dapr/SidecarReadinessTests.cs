@@ -35,12 +35,16 @@ public class SidecarReadinessTests
         var port = LoopbackPorts.FindFreeRange(2);
         await using var services = BuildServices(InProcessSidecar.SettingsFor($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 1}"));
         using var readiness = CreateReadiness(services);
+        var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        readiness.OnRefusingConnections = () => refused.TrySetResult();
         await using (await InProcessSidecar.StartAsync("node-1", httpPort: port, grpcPort: port + 1))
         {
             await readiness.StartAsync(CancellationToken.None);
             await Poll.UntilAsync(() => readiness.OutageReason is null, () => $"{readiness.OutageReason}");
+            Assert.False(refused.Task.IsCompleted);
         }
 
+        await refused.Task.WithTimeoutAsync();
         await Poll.UntilAsync(() => readiness.OutageReason is not null, () => "The stopped sidecar was not reported as an outage.");
         Assert.Null(readiness.NotReadyReason);
         await using var restarted = await InProcessSidecar.StartAsync("node-1", httpPort: port, grpcPort: port + 1);

@@ -71,6 +71,21 @@ public class CarrierTests
         Assert.Equal(PeerFailureKind.Unreachable, Assert.IsType<PeerFailure>(await Send(client, host, Ping.Instance)).Kind);
     }
 
+    [Theory]
+    [InlineData("tcp")]
+    [InlineData("grpc")]
+    public async Task Closed_links_open_again_at_the_next_request(string kind)
+    {
+        await using var host = await Host.StartAsync(kind, ReplicaMerged.Instance, options: new TransportOptions { StopTimeoutMs = 0 });
+        using var client = host.Client();
+        Assert.IsType<ReplicaMerged>(await Send(client, host, Ping.Instance));
+
+        client.CloseLinks();
+        host.Server.Links.CloseLinks();
+
+        await Poll.UntilAsync(async () => await Send(client, host, Ping.Instance) is ReplicaMerged, () => "No new link works.");
+    }
+
     [Fact]
     public async Task Server_stops_despite_a_peer_that_reads_nothing()
     {

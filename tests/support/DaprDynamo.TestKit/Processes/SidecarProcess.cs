@@ -84,6 +84,13 @@ public sealed class SidecarProcess : IAsyncDisposable
         ? ChildProcess.StartProgram($"sidecar of {AppId}", daprd, Arguments, _folder, _environment)
         : ChildProcess.Start($"sidecar of {AppId}", "DaprDynamo.StandInSidecar.dll", Arguments, _folder, _environment);
 
+    /// <summary>Stops the sidecar as <c>dapr stop</c> does, and returns its exit code.</summary>
+    public Task<int> StopAsync()
+    {
+        _process!.SendTerminate();
+        return _process.WaitForExitAsync();
+    }
+
     /// <summary>Kills the sidecar to simulate a crash.</summary>
     public async Task KillAsync()
     {
