@@ -12,6 +12,9 @@ apps:
     schedulerHostAddress: " "
     resourcesPaths:
       - components
+    # Without an appPort, "dapr run" starts an app only after its sidecar, which waits for the socket that a killed state store has left.
+    # The portal serves only the key API on this port.
+    appPort: 6080
     daprHTTPPort: 3511
     daprGRPCPort: 14011
     daprInternalGRPCPort: 14111

@@ -80,6 +80,9 @@ public sealed class ClusterSettingsTests
 
         Assert.Equal(("state.daprdynamo", "http://127.0.0.1:5081,http://127.0.0.1:5082"), (component["spec.type"], settings.Nodes));
         Assert.True(packsWorkflows);
+
+        // Without an appPort, the cluster and its sidecar would wait for each other after a crash.
+        Assert.Contains("appPort", apps[0].Keys);
         Assert.True(File.Exists(Path.Combine(run.Folder, run["common.configFilePath"])));
         Assert.All(apps.Take(2), app => Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, "..", app["command[3]"]), "*.csproj")));
         Assert.Equal(("components", "--state-store"), (apps[0]["resourcesPaths[0]"], apps[0]["command[5]"]));

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using DaprDynamo.TestKit.Documentation;
@@ -17,7 +18,7 @@ public sealed class CartRunFileTests : IDisposable
     private static readonly string[] ShippedPorts =
     [
         "5081", "5082", "5070", "3510", "3511", "3512", "9110", "9111", "9112", "9113", "9114", "14010", "14011", "14012",
-        "14110", "14111", "14112", "14113", "14114", "14115", "50005", "50006",
+        "14110", "14111", "14112", "14113", "14114", "14115", "50005", "50006", "6080",
     ];
 
     private readonly TempFolder _folder = new();
@@ -36,6 +37,11 @@ public sealed class CartRunFileTests : IDisposable
         using var http = new HttpClient { Timeout = TestTimeout.Max };
         var cart = $"http://127.0.0.1:{portalPort + 3}/carts/bob";
 
+        // This is the socket that a killed state store leaves. Nothing listens on it.
+        Directory.CreateDirectory(SocketsFolder);
+        using var stale = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        stale.Bind(new UnixDomainSocketEndPoint(Path.Combine(SocketsFolder, "daprdynamo.sock")));
+
         await using var dapr =
             ChildProcess.StartProgram("dapr", Programs.DaprCli!, ["run", "-f", "dapr/dapr.cart.yaml"], _folder.Path, variables);
 
@@ -47,7 +53,7 @@ public sealed class CartRunFileTests : IDisposable
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.Conflict], responses);
         dapr.SendInterrupt();
         Assert.Equal(0, await dapr.WaitForExitAsync());
-        Assert.DoesNotMatch(@"   at Grpc\.|level=fatal", dapr.Output.ToString());
+        Assert.DoesNotMatch(@"   at Grpc\.|level=fatal|sidecar is not listening", dapr.Output.ToString());
         Assert.False(File.Exists(Path.Combine(SocketsFolder, "daprdynamo.sock")));
     }
 
