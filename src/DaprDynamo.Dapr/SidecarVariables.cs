@@ -26,6 +26,9 @@ public static class SidecarVariables
     /// </summary>
     public const string AppPort = "APP_PORT";
 
+    /// <summary>The root certificate for mTLS. An application inherits it from the shell in which <c>dapr run</c> starts.</summary>
+    public const string TrustAnchors = "DAPR_TRUST_ANCHORS";
+
     /// <summary>Token for calls to the sidecar.</summary>
     public const string ApiToken = "DAPR_API_TOKEN";
 

@@ -46,6 +46,9 @@ public sealed record MembersResponse
     /// <summary>Whether the node accepts the token of a named client (<c>Dynamo:Clients</c>). JSON omits it if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasClients { get; init; }
+
+    /// <summary>How the responding node is set up; null for a node of release 0.7.0, which also relays no admin requests.</summary>
+    public NodeSetupResponse? Setup { get; init; }
 }
 
 /// <summary>A member of the cluster.</summary>

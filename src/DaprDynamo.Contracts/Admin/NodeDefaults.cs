@@ -21,6 +21,9 @@ public static class NodeDefaults
     /// <summary>W: the number of replicas that must have a write on disk before it is acknowledged.</summary>
     public const int WriteQuorum = 2;
 
+    /// <summary>The port of the first node in the run files and in the manual. The next nodes use the next ports.</summary>
+    internal const int FirstPort = 5081;
+
     /// <summary>
     /// The offset of a node's peer port. By default, the peer port is this number plus the port of the first URL at which the node serves
     /// clients. Other nodes, or the node's Dapr sidecar, connect to the peer port.

@@ -115,11 +115,11 @@ public static class ProblemTypes
     /// </summary>
     public const string NotStarted = Prefix + "not-started";
 
-    /// <summary>503: the portal's proxy could not reach any node. Nothing was changed.</summary>
+    /// <summary>503: the portal's proxy could not reach any node, or a relay its member. Nothing was changed.</summary>
     public const string Unreachable = Prefix + "unreachable";
 
     /// <summary>
-    /// 502 or 504: the portal's proxy forwarded the write but received no response. The write may or may not take effect.
+    /// 502 or 504: the portal's proxy or a relay forwarded the write but received no response. It may or may not take effect.
     /// </summary>
     public const string OutcomeUnknown = Prefix + "outcome-unknown";
 

@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Dapr;
 using DaprDynamo.Node.Access;
+using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -11,7 +13,7 @@ namespace DaprDynamo.Node.Admin;
 /// <summary>The read-only <c>/admin</c> endpoints, through which operators and the portal inspect a node and its cluster.</summary>
 internal sealed class AdminEndpoints(
     RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing,
-    ProblemReport problems, OkToStopReport okToStop, NodeTokens tokens)
+    ProblemReport problems, OkToStopReport okToStop, NodeTokens tokens, NodeOptions options, IConfiguration configuration)
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
@@ -85,5 +87,15 @@ internal sealed class AdminEndpoints(
         _ => new ProblemResult(Problem.BadRequest("'check' must be 'stop'. Omit it to also check whether the disk can be erased.")),
     };
 
-    private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing) with { HasClients = tokens.HasClients };
+    private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing) with
+    {
+        HasClients = tokens.HasClients,
+        Setup = new()
+        {
+            UsesDapr = options.Transport == TransportKind.Dapr,
+            UsesConsul = options.Discovery == DiscoveryKind.Consul,
+            UsesDaprMtls = !string.IsNullOrEmpty(configuration[SidecarVariables.TrustAnchors]),
+            AllowsAnonymous = options.AllowAnonymous,
+        },
+    };
 }

@@ -134,7 +134,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     {
         var known = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = GetMemberOrThrow(known, nodeId);
-        var address = cluster.AddressOf(member, known);
+        var address = cluster.RouteTo(member, known);
         var isNamed = cluster.Nodes.Contains(address);
         try
         {
@@ -177,7 +177,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     {
         var other = members.Members.FirstOrDefault(member => member is { IsSelf: false, State: MemberState.Ready, Health: MemberHealth.Up })
             ?? throw new ToolException($"Cannot remove {nodeId}: no other member is ready and responding.");
-        return cluster.AddressOf(other, members);
+        return cluster.RouteTo(other, members);
     }
 
     /// <summary>

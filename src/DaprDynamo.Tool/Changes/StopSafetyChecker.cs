@@ -54,7 +54,7 @@ internal sealed class StopSafetyChecker(ClusterConnectionSettings connection, st
         await using var cluster = await ClusterClients.ConnectAsync(connection, ClusterApi.Admin, timeoutMs: null, cancellationToken);
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = nodeId is null ? members.Members.FirstOrDefault(known => known.IsSelf) : GetMemberOrThrow(members, nodeId);
-        var node = member is null ? cluster.Node : cluster.AddressOf(member, members);
+        var node = member is null ? cluster.Node : cluster.RouteTo(member, members);
         try
         {
             var response = await cluster.Admin.CheckOkToStopAsync(node, cancellationToken);
@@ -71,7 +71,7 @@ internal sealed class StopSafetyChecker(ClusterConnectionSettings connection, st
         catch (DaprDynamoUnavailableException failure) when (!cluster.Nodes.Contains(node))
         {
             throw new ToolException(
-                $"{failure.Message} The node's advertised address is {node.Uri}. "
+                $"{failure.Message} The node's advertised address is {member?.Address}. "
                 + "If this machine must use a different address to reach the node, pass that address with --address.",
                 ExitCodes.Unavailable);
         }

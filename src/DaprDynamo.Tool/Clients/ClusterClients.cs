@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Client.Configuration;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Connections;
@@ -119,6 +120,19 @@ internal sealed class ClusterClients : IAsyncDisposable
         }
 
         return new NodeAddress(member.NodeId, address) { ClusterId = members.Formation };
+    }
+
+    /// <summary>
+    /// Like <see cref="AddressOf"/>, but a member with only a Dapr app ID is called through <see cref="Node"/>. A failure then does not
+    /// show whether that member is running.
+    /// </summary>
+    /// <exception cref="ToolException">The member needs a relay, but the node that listed it runs release 0.7.0.</exception>
+    internal NodeAddress RouteTo(MemberResponse member, MembersResponse members)
+    {
+        var isNamed = member.IsSelf || _selection.Used.Any(used => used.NodeId == member.NodeId);
+        return !isNamed && members.Setup is { UsesDapr: true }
+            ? new(member.NodeId, Node.Uri.AppendPath($"{AdminRelay.Path}/{Uri.EscapeDataString(member.NodeId)}"))
+            : AddressOf(member, members);
     }
 
     /// <summary>Waits until no write that was interrupted or has an unknown outcome can overtake those of the next command.</summary>

@@ -18,7 +18,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private readonly Option<string?> _address = new("--address")
     {
         Description = "Address of a node, such as http://10.0.0.1:5081. Of several, separated by commas, one must respond. "
-            + "Default: those saved with 'config set', or the local cluster if none is saved.",
+            + "Default: those saved with 'config set', or else the local cluster, or else the nodes that 'dapr run' started here.",
         HelpName = "url",
     };
     private readonly Option<string?> _apiToken = new("--api-token")
@@ -94,7 +94,11 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         {
             var choice = new Lazy<ClusterConnectionSettings>(() => ResolveConnection(parsed));
             var api = parsed.CommandResult.Command.Options.Contains(_clusterToken) ? ClusterApi.Admin : ClusterApi.Keys;
-            return await run(new Invocation(parsed, used, parsed.GetValue(_json), choice, parsed.GetValue(Port), stopping) { Api = api });
+            return await run(new Invocation(parsed, used, parsed.GetValue(_json), choice, parsed.GetValue(Port), stopping)
+            {
+                Api = api,
+                HasLocalPort = FindGivenPort(parsed) is not null,
+            });
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -111,9 +115,11 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         }
     }
 
+    private int? FindGivenPort(ParseResult parsed) => parsed.GetResult(Port) is { Implicit: false } ? parsed.GetValue(Port) : null;
+
     private ClusterConnectionSettings ResolveConnection(ParseResult parsed)
     {
-        int? port = parsed.GetResult(Port) is { Implicit: false } ? parsed.GetValue(Port) : null;
+        var port = FindGivenPort(parsed);
         var given = new ClusterArguments(parsed.GetValue(_address), port, parsed.GetValue(_apiToken), parsed.GetValue(_clusterToken));
         return ClusterConnectionSettings.Resolve(given, terminal.GetVariable, SettingsFile.Find(terminal.GetVariable).Read());
     }

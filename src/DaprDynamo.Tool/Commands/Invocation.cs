@@ -17,12 +17,20 @@ internal sealed record Invocation(
 {
     internal ClusterApi Api { get; init; }
 
+    /// <summary>Whether <c>--port</c> was given, which selects a local cluster and no other.</summary>
+    internal bool HasLocalPort { get; init; }
+
+    private ClusterFinder Finder => new(LocalPort, HasLocalPort ? [] : ClusterFinder.RunFilePorts);
+
     internal T? ValueOf<T>(Option<T> option) => Parsed.GetValue(option);
 
     internal T ValueOf<T>(Argument<T> argument) => Parsed.GetValue(argument)!;
 
     /// <inheritdoc cref="ClusterFinder.FindAsync"/>
-    internal Task<ClusterConnectionSettings> FindClusterAsync() => ClusterFinder.FindAsync(Connection.Value, LocalPort, Stopping);
+    internal Task<ClusterConnectionSettings> FindClusterAsync() => Finder.FindAsync(Connection.Value, Stopping);
+
+    /// <inheritdoc cref="ClusterFinder.IsLocalClusterAsync"/>
+    internal Task<bool> IsLocalClusterAsync() => Finder.IsLocalClusterAsync(Connection.Value, Stopping);
 
     /// <summary>Creates the clients for the selected cluster, and names the addresses that they do not use.</summary>
     /// <exception cref="ToolException">An address or a token is invalid, or the local cluster is not ready.</exception>

@@ -14,15 +14,15 @@ internal static class JoinCommand
         var node = new Argument<string?>("node")
         {
             Description = "ID of a node that you start yourself with 'daprdynamo node'. "
-                + "The command waits until that node has joined. Requires --address.",
+                + "The command prints how to start it, and waits until it has joined. Not for the local cluster.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
         return set.ConfigureAdminApiCommand(new Command(
-            Name, "Adds a node to the running cluster.") { node, zone }, isMutating: true, run =>
-            run.Connection.Value.IsLocal
-                ? JoinLocalAsync(run, run.ValueOf(node), run.ValueOf(zone))
-                : JoinAsync(run, run.ValueOf(node), run.ValueOf(zone)));
+            Name, "Adds a node to the running cluster.") { node, zone }, isMutating: true, async run =>
+            await run.IsLocalClusterAsync()
+                ? await JoinLocalAsync(run, run.ValueOf(node), run.ValueOf(zone))
+                : await JoinAsync(run, run.ValueOf(node), run.ValueOf(zone)));
     }
 
     private static async Task<int> JoinLocalAsync(Invocation run, string? node, string? zone)
@@ -42,8 +42,8 @@ internal static class JoinCommand
         if (node is null || zone is not null)
         {
             throw new ToolException(
-                "'join' can start a node only in the local cluster. For any other cluster, start the node yourself with 'daprdynamo node', "
-                + "and set its zone with --Dynamo:Zone. Then run 'join ID' without --zone to wait until the node has joined.",
+                "'join' can start a node only in the local cluster. For any other cluster, run 'join ID' without --zone. "
+                + "It prints the 'daprdynamo node' command, to which you can add --Dynamo:Zone, and waits until the node has joined.",
                 ExitCodes.BadArguments);
         }
 
@@ -51,10 +51,12 @@ internal static class JoinCommand
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
         if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
         {
+            var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, run.Stopping);
+            var start = NodeStartAdvice.Of(node, cluster, members, ring);
+            await run.Terminal.WriteMessageAsync($"If the new node is not running yet, run this command on its machine: {start.Build()}");
             await run.Terminal.WriteMessageAsync(
-                $"If the new node is not running yet, run this command on its machine: {NodeStartCommandLine.Build(node, members)}");
-            await run.Terminal.WriteMessageAsync(
-                "The new node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=DEAD_NODE_ID.");
+                $"The new node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=DEAD_NODE_ID. {start.Advice}"
+                    .TrimEnd());
         }
 
         var joined = await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));

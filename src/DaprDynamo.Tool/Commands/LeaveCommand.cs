@@ -26,7 +26,7 @@ internal static class LeaveCommand
                 return await CancelAsync(run, id);
             }
 
-            if (run.Connection.Value.IsLocal)
+            if (await run.IsLocalClusterAsync())
             {
                 await run.ChangeLocalMembershipAsync(async changes =>
                 {

@@ -34,7 +34,7 @@ internal static class MemberReports
         var asked = nodeId is null
             ? members.Members.Where(member => member.State != MemberState.Left)
             : [StopSafetyChecker.GetMemberOrThrow(members, nodeId)];
-        var reports = await Task.WhenAll(asked.Select(member => ReadAsync(member.NodeId, cluster.AddressOf(member, members), readAsync)));
+        var reports = await Task.WhenAll(asked.Select(member => ReadAsync(member.NodeId, cluster.RouteTo(member, members), readAsync)));
         return Array.Find(reports, report => responderOf(report.Response) != report.NodeId) is { } wrong
             ? throw new ToolException(
                 $"Expected {wrong.NodeId}, but {responderOf(wrong.Response)} responded. Set --address to a node, not to a load balancer.",

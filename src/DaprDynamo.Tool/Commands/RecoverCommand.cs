@@ -59,7 +59,7 @@ internal static class RecoverCommand
             });
             var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
             await run.PrintAsync(plan, $"Removed {string.Join(", ", plan.Lost)}. The cluster serves requests again.");
-            foreach (var line in DescribeNextSteps(plan, ring, members))
+            foreach (var line in DescribeNextSteps(cluster, plan, ring, members))
             {
                 await run.Terminal.WriteMessageAsync(line);
             }
@@ -75,14 +75,20 @@ internal static class RecoverCommand
         }
     }
 
-    private static IEnumerable<string> DescribeNextSteps(RecoveryPlan plan, RingResponse ring, MembersResponse members)
+    private static IEnumerable<string> DescribeNextSteps(
+        ClusterClients cluster, RecoveryPlan plan, RingResponse ring, MembersResponse members)
     {
         var copies = members.Members.Count(MemberMajority.OwnsPartitions);
         if (copies < ring.Replicas)
         {
             yield return $"Each key has only {copies} of {ring.Replicas} copies. Take a backup now. Then add nodes until "
                 + $"'members' shows {ring.Replicas} as Ready. Start each with the cluster's tokens and an empty data directory:";
-            yield return NodeStartCommandLine.Build("NEW_ID", members);
+            var start = NodeStartAdvice.Of("NEW_ID", cluster, members, ring);
+            yield return start.Build();
+            if (start.Advice is { } advice)
+            {
+                yield return advice;
+            }
         }
 
         if (plan.PartitionsLost > 0)

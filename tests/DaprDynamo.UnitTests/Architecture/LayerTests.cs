@@ -43,7 +43,7 @@ public partial class LayerTests
             ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats", "Archives", "Following"],
         ["DaprDynamo.DaprState"] = ["Keys", "Packing", "Events", "Values", "Workflows", "Reading", "Restoring", "Purging"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
-        ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],
+        ["DaprDynamo.HttpApi"] = ["Health", "Provisioning", "Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
             "Configuration", "Access", "Hosting", "Diagnostics", "Health", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",
