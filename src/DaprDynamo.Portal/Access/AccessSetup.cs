@@ -76,6 +76,7 @@ internal static class AccessSetup
         app.UseAuthentication();
         app.UseClientOrigin();
         app.UseAuthorization();
+        app.UseMiddleware<StaleSignInForm>();
         app.UseAntiforgery();
     }
 

@@ -102,10 +102,13 @@ internal sealed partial class PortalUnderTest : IAsyncDisposable
     internal Task<HttpResponseMessage> SignInAsync(string token, string path = "/sign-in") =>
         PostFormAsync(path, path, new Dictionary<string, string> { ["_handler"] = "sign-in", ["Token"] = token });
 
+    internal async Task<string> ReadAntiforgeryTokenAsync(string pagePath) =>
+        AntiforgeryToken().Match(await Http.GetStringAsync(pagePath)).Groups[1].Value;
+
     /// <summary>Loads a page to obtain an antiforgery token, then posts a form with that token.</summary>
     internal async Task<HttpResponseMessage> PostFormAsync(string pagePath, string path, Dictionary<string, string> fields)
     {
-        var antiforgery = AntiforgeryToken().Match(await Http.GetStringAsync(pagePath)).Groups[1].Value;
+        var antiforgery = await ReadAntiforgeryTokenAsync(pagePath);
         return await Http.PostAsync(
             path, new FormUrlEncodedContent(new Dictionary<string, string>(fields) { ["__RequestVerificationToken"] = antiforgery }));
     }

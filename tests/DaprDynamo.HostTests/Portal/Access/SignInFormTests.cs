@@ -72,10 +72,27 @@ public sealed class SignInFormTests
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
         using var response = await portal.Http.PostAsync(
-            "/sign-in",
+            "/sign-in?returnUrl=%2Fkeys",
             new FormUrlEncodedContent(new Dictionary<string, string> { ["_handler"] = "sign-in", ["Token"] = "operators-secret" }));
-        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Empty(portal.Cookies.GetAllCookies());
+        Assert.Equal("/sign-in?failure=FormExpired&returnUrl=%2Fkeys", response.Headers.Location!.OriginalString);
+        Assert.Contains("The form had expired", await portal.Http.GetStringAsync(response.Headers.Location), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("operators-secret", HttpStatusCode.Redirect, "/keys")]
+    [InlineData("guess", HttpStatusCode.Unauthorized, null)]
+    public async Task Form_of_a_second_tab_works_after_the_first_has_signed_in(string token, HttpStatusCode status, string? location)
+    {
+        await using var portal = await PortalUnderTest.StartAsync(WithTokens);
+        var secondTab = await portal.ReadAntiforgeryTokenAsync("/sign-in");
+        using var first = await portal.SignInAsync("viewers-secret");
+
+        using var second = await portal.Http.PostAsync(
+            "/sign-in?returnUrl=%2Fkeys",
+            new FormUrlEncodedContent([new("_handler", "sign-in"), new("Token", token), new("__RequestVerificationToken", secondTab)]));
+
+        Assert.Equal((status, location), (second.StatusCode, second.Headers.Location?.OriginalString));
     }
 
     [Fact]
