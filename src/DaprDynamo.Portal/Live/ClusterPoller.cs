@@ -1,3 +1,4 @@
+using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
@@ -135,12 +136,10 @@ internal sealed class ClusterPoller(
 
     /// <summary>
     /// Returns whether the snapshot already contains the member list in this response. The caller then keeps the snapshot, because
-    /// the hub sends its ring message only when something has changed.
+    /// the hub sends its ring message only when something has changed. It compares JSON, because records compare lists by reference.
     /// </summary>
-    private static bool IsUnchanged(ClusterSnapshot snapshot, MembersResponse response) =>
-        snapshot.Members is { } known
-            && known.Members.SequenceEqual(response.Members) && known with { Members = response.Members } == response
-            && snapshot.Error == response.Trouble;
+    internal static bool IsUnchanged(ClusterSnapshot snapshot, MembersResponse response) =>
+        snapshot.Error == response.Trouble && JsonSerializer.Serialize(snapshot.Members) == JsonSerializer.Serialize(response);
 
     // Dapr's two tokens also cause a 401, and their errors name the variable to correct.
     private static bool IsClusterTokenRejected(DaprDynamoException? failure) =>

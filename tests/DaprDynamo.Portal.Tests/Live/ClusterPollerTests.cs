@@ -92,6 +92,20 @@ public sealed class ClusterPollerTests : IDisposable
     }
 
     [Fact]
+    public void Equal_member_list_keeps_the_snapshot_so_that_the_hub_sends_nothing()
+    {
+        var cluster = TestSnapshots.Of(2) with { Members = Read("node-1") };
+
+        Assert.True(ClusterPoller.IsUnchanged(cluster, Read("node-1")));
+        Assert.False(ClusterPoller.IsUnchanged(cluster, Read("node-2")));
+
+        static MembersResponse Read(string memberOfZone) => TestSnapshots.Of(2).Members! with
+        {
+            Zones = new() { SurvivesZoneLoss = false, Summary = "", Zones = [new("a", [memberOfZone], 0)] },
+        };
+    }
+
+    [Fact]
     public async Task Rejected_token_is_named_and_is_not_called_an_outage_of_the_nodes()
     {
         using var nodes = new FakeNodes { Respond = _ => Task.FromResult(FakeNodes.Json(new { }, HttpStatusCode.Unauthorized)) };
