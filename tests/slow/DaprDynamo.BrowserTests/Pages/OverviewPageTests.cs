@@ -43,6 +43,22 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    public async Task Node_table_shows_every_row_on_a_laptop_with_the_Demo_bar()
+    {
+        Needs.Chromium();
+        await using var tab = await portal.Browser.OpenAsync(portal.Portal.Address, width: 1280, height: 800);
+        await tab.GoToAsync("/");
+
+        // The shared cluster has three nodes, and the local cluster five.
+        await tab.Page.Locator(".nodes tbody tr").Last.EvaluateAsync("row => row.after(row.cloneNode(true), row.cloneNode(true))");
+        await tab.Button("Demo").ClickAsync();
+
+        await Assertions.Expect(tab.Button("Load sample data")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.Locator(".nodes tbody tr").Last).ToBeInViewportAsync(new() { Ratio = 1 });
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
     public async Task Locating_a_key_shows_its_partition_and_puts_the_key_in_the_URL()
     {
         await using var tab = await portal.OpenAsync("/?key=cart");

@@ -51,6 +51,28 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
+    public void Located_key_keeps_its_spaces()
+    {
+        Nodes.Respond = _ => Task.FromResult(PlacementResponse(5));
+        var page = Open("");
+
+        page.Change(".locator input", " cart ");
+        page.Submit();
+
+        Assert.EndsWith("?key=%20cart%20", Navigation.Uri, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(5, "node-1")]
+    [InlineData(9, "node-5")]
+    public void Node_table_that_scrolls_starts_with_the_stopped_node(int nodeCount, string first)
+    {
+        Cluster.Update(_ => TestSnapshots.Of(nodeCount).WithDead("node-5").WithProblems());
+        var page = Open("");
+        page.WaitForAssertion(() => Assert.Equal(first, page.Find(".nodes tbody th").TextContent.Trim()));
+    }
+
+    [Fact]
     public void Time_in_the_URL_moves_the_whole_page()
     {
         var then = TestSnapshots.Of(5).WithDead("node-2").WithProblems();
