@@ -47,6 +47,7 @@ public static class PortalHost
 
     /// <summary>
     /// The maximum size of a SignalR message from the browser. It must fit the largest stored value after indentation and JSON escaping.
+    /// <c>inputs.js</c> keeps each field's text below it.
     /// </summary>
     private const int MaxPageMessageSizeBytes = 8 * 1024 * 1024;
 

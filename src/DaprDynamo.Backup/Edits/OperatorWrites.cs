@@ -95,7 +95,16 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     /// <summary>Has the nodes delete all keys of a range, which they also write to their audit log.</summary>
     /// <param name="onProgress">Called every few seconds, with the number of keys so far. Null for no reports.</param>
     /// <returns>The number of deleted keys.</returns>
-    public async Task<long> DeleteAllAsync(KeyRange range, int? quorum, Action<long>? onProgress, CancellationToken cancellationToken)
+    public Task<long> DeleteAllAsync(KeyRange range, int? quorum, Action<long>? onProgress, CancellationToken cancellationToken) =>
+        DeletePagesAsync(range, quorum, onProgress, stopping: CancellationToken.None, cancellationToken);
+
+    /// <summary>Like <see cref="DeleteAllAsync"/>, but a stop waits for the request in flight, so that the last report is exact.</summary>
+    /// <exception cref="OperationCanceledException">The delete was stopped, and keys may remain.</exception>
+    public Task<long> DeleteAllUntilStoppedAsync(KeyRange range, Action<long> onProgress, CancellationToken stopping) =>
+        DeletePagesAsync(range, quorum: null, onProgress, stopping, CancellationToken.None);
+
+    private async Task<long> DeletePagesAsync(
+        KeyRange range, int? quorum, Action<long>? onProgress, CancellationToken stopping, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(range);
         ArgumentException.ThrowIfNullOrEmpty(range.Prefix);
@@ -115,6 +124,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         // A page is sent at most once, so its response covers every attempt. Nodes report a delete with an unknown outcome first.
         async Task<KeyResponse> DeletePageAsync(KeyRequest page)
         {
+            stopping.ThrowIfCancellationRequested();
             if (quorum is not null)
             {
                 _reason = QuorumReason;

@@ -29,6 +29,7 @@ internal sealed class AuditedKeyWriter(
     TimeProvider time)
 {
     private const string DoneOutcome = "done";
+    private const string StoppedOutcome = "stopped";
     private const int MaxRenameTries = 25;
 
     /// <summary>Whether the user may change keys.</summary>
@@ -163,17 +164,17 @@ internal sealed class AuditedKeyWriter(
         });
 
     /// <summary>Deletes all keys with a prefix, whatever values they have.</summary>
-    /// <param name="onProgress">Receives the number of keys so far. After a failure or a cancellation, more may have been deleted.</param>
+    /// <param name="onProgress">Receives the number of keys so far. After a failure, more may have been deleted.</param>
     /// <param name="onWarning">Receives <see cref="OperatorWrites.Warning"/> at the end, if there is one.</param>
-    /// <param name="cancellationToken">Cancels the remaining deletes. Deleted keys are not restored.</param>
+    /// <param name="cancellationToken">Stops the delete after the request in flight. Deleted keys are not restored.</param>
     public Task DeleteAllAsync(string prefix, Action<long> onProgress, Action<string> onWarning, CancellationToken cancellationToken)
     {
         var count = 0L;
         return RunOperatorWritesAsync(
             $"delete keys with prefix {AuditLog.TruncateKey(prefix)}",
-            writes => writes.DeleteAllAsync(new(prefix), quorum: null, Report, cancellationToken),
+            writes => writes.DeleteAllUntilStoppedAsync(new(prefix), Report, cancellationToken),
             onWarning,
-            outcome => $"{outcome}: {(outcome == DoneOutcome ? "" : "at least ")}{CountText.OfKeys(count)}");
+            outcome => $"{outcome}: {(outcome is DoneOutcome or StoppedOutcome ? "" : "at least ")}{CountText.OfKeys(count)}");
 
         void Report(long soFar)
         {
@@ -290,7 +291,7 @@ internal sealed class AuditedKeyWriter(
         }
         catch (OperationCanceledException)
         {
-            outcome = "stopped";
+            outcome = StoppedOutcome;
             throw;
         }
         finally

@@ -34,7 +34,6 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     // While a paused listing is reloaded, the key at which it pauses again; otherwise null.
     private string? _pauseAtKey;
-    private bool _prefersSeek;
     private int _scanNumber;
 
     // Where the last reread of visible rows ended. The next one continues there, so that busy ranges do not starve later ones.
@@ -58,13 +57,10 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// Restarts the listing with a new filter. Loaded keys that match the new filter remain, so that the list does not flicker while the
     /// user types.
     /// </summary>
-    /// <param name="query">The filter.</param>
-    /// <param name="prefersSeek">Whether a search omits the full scan if it finds keys that start with its text.</param>
-    internal Task StartAsync(KeyQuery query, bool prefersSeek = false)
+    internal Task StartAsync(KeyQuery query)
     {
         _pauseAtCount = KeysLoadedBeforeAutoPause;
         _pauseAtKey = null;
-        _prefersSeek = prefersSeek;
         _stale.Clear();
         _rereadUpTo = "";
         var remaining = query.Filter(_current.Keys).Where(listed => !listed.IsFolder() && query.FolderOf(listed.Key) is null);
@@ -76,7 +72,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     {
         _pauseAtKey = _current.State == ListingState.Paused ? _current.ScannedUpTo : _pauseAtKey;
         _stale.Clear();
-        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsSeek = _current.IsSeek, IsReload = true });
+        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsReload = true });
     }
 
     /// <summary>Resumes the listing after the last page that was read.</summary>
@@ -151,7 +147,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         var expectedCount = _current.Keys.Count(listed => span.Contains(listed.Key)) + due.Count;
         var limit = readsFullPage ? KeyPageReader.PageSize : Math.Min(expectedCount, KeyPageReader.PageSize);
         var (start, scanNumber) = (_current, _scanNumber);
-        var page = await pages.ReadAsync(start.Scope, span.After, limit, cancellationToken);
+        var page = await pages.ReadAsync(start.Query, span.After, limit, cancellationToken);
         if (scanNumber != _scanNumber)
         {
             // A scan has started since, and may already have newer keys.
@@ -220,7 +216,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             await ReadPrefixMatchesAsync(_current.Query, cancellationToken);
         }
 
-        var query = _current.Scope;
+        var query = _current.Query;
         var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
         while (_current.State == ListingState.Reading)
         {
@@ -238,7 +234,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     {
         _prefixMatches.Clear();
         var start = query.SearchParts[0];
-        if (start.Length == 0 || _current.IsSeek)
+        if (start.Length == 0)
         {
             return;
         }
@@ -246,13 +242,6 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         var starting = new KeyQuery { Prefix = query.Prefix + start, IsReversed = query.IsReversed };
         var page = await pages.ReadAsync(starting, "", KeyPageReader.PageSize, cancellationToken);
         var matches = await FilterAsync(query, page.Keys, cancellationToken);
-        if (_prefersSeek && page.Keys.Count > 0)
-        {
-            var seek = _current with { IsSeek = true };
-            Publish(WithPage(seek with { Keys = [.. seek.Scope.Filter(seek.Keys)] }, page, matches));
-            return;
-        }
-
         _prefixMatches.UnionWith(matches.Select(listed => listed.Key));
         var others = _current.Keys.Where(listed => !_prefixMatches.Contains(listed.Key));
         Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, Order)] });

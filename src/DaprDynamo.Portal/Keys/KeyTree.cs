@@ -46,10 +46,10 @@ internal sealed class KeyTree : IChangeSource, IDisposable
     public void Dispose() => ForEachListing(listing => listing.Dispose());
 
     /// <inheritdoc cref="KeyListing.StartAsync"/>
-    internal void Start(KeyQuery query, bool prefersSeek)
+    internal void Start(KeyQuery query)
     {
         KeepOpenOnly([]);
-        _observe(Root.StartAsync(query, prefersSeek));
+        _observe(Root.StartAsync(query));
     }
 
     /// <inheritdoc cref="KeyListing.ReloadAsync"/>

@@ -49,13 +49,7 @@ public sealed record ListedKeys
     internal bool HasKeysFromBeforeGap =>
         IsReload && State == ListingState.Reading && Keys is [.., var last] && Order.Compare(last.Key, ScannedUpTo) > 0;
 
-    /// <summary>Whether the listing has only the keys that start with the search text, which it finds without a full scan.</summary>
-    internal bool IsSeek { get; init; }
-
     internal ListingOrder Order => Query.Order;
-
-    /// <summary>The filter that is in effect.</summary>
-    internal KeyQuery Scope => IsSeek ? Query with { Prefix = Query.Prefix + Query.SearchParts[0] } : Query;
 
     /// <summary>The range that may be read again. It ends where a running scan continues, so that the two never overlap.</summary>
     internal ListingRange LoadedRange => State switch
@@ -68,7 +62,7 @@ public sealed record ListedKeys
     /// <summary>Returns the key or folder that a change may have added, changed or removed; null if it cannot affect the list.</summary>
     internal string? FindEntryAffectedBy(string key, bool hasValue)
     {
-        if (!Scope.MatchesPrefixAndSearch(key))
+        if (!Query.MatchesPrefixAndSearch(key))
         {
             return null;
         }
@@ -116,7 +110,7 @@ public sealed record ListedKeys
         var from = Order.CountUpTo(Keys, range.After);
         var to = range.UpTo is null ? Keys.Count : Order.CountUpTo(Keys, range.UpTo);
         var before = Keys.Take(from..to).ToDictionary(entry => entry.Key, StringComparer.Ordinal);
-        var found = Scope.Filter(page.Keys)
+        var found = Query.Filter(page.Keys)
             .Where(entry => range.Contains(entry.Key) && (before.ContainsKey(entry.Key) || MayInsert(entry.Key)))
             .Select(entry => before.GetValueOrDefault(entry.Key) is { } old && LookTheSame(old, entry) ? old : entry);
 

@@ -52,12 +52,21 @@ public static class SiblingMerge
 
         if (values.All(value => value is JsonArray))
         {
-            var union = values.SelectMany(value => value!.AsArray()).Distinct(JsonEquality.NodeComparer);
+            var union = values.Aggregate(new List<JsonNode?>(), static (merged, value) => Unite(merged, value!.AsArray()));
             return new JsonArray([.. union.Select(element => element?.DeepClone())]);
         }
 
         conflicts.Add(path);
         return first?.DeepClone();
+    }
+
+    /// <summary>Appends what <paramref name="merged"/> lacks, so that an element occurs as often as in the array with the most.</summary>
+    private static List<JsonNode?> Unite(List<JsonNode?> merged, JsonArray other)
+    {
+        var present = merged.ToLookup(static element => element, JsonEquality.NodeComparer);
+        var lacking = other.Index().GroupBy(static entry => entry.Item, JsonEquality.NodeComparer)
+            .SelectMany(equal => equal.Skip(present[equal.Key].Count()));
+        return [.. merged, .. lacking.OrderBy(static entry => entry.Index).Select(static entry => entry.Item)];
     }
 
     // Converts a value by hand, because JsonNode's parser fails on duplicate property names, which stored values can contain. The last

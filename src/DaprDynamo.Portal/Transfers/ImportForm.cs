@@ -73,9 +73,6 @@ public sealed record ImportForm
         _ => [],
     };
 
-    /// <summary>Returns the options for another file. Answers about this file could misread that one, so they are removed.</summary>
-    internal ImportForm WithoutAnswers() => this with { Encoding = "", DecimalMark = "", Quotes = "", AllowsLoss = false };
-
     /// <exception cref="FormatException">A field has invalid text.</exception>
     internal ImportOptions ToOptions(string fileName, string temporaryDirectory) => new()
     {

@@ -52,10 +52,10 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
     /// <summary>The outcome of the latest write or dry run; null if there has been none with the current options.</summary>
     internal TransferOutcome? Outcome { get; private set; }
 
-    /// <summary>Replaces the file, and checks it with the options that were used last, except the answers about that file.</summary>
+    /// <summary>Replaces the file, and checks it without options, because those of the previous file could misread it.</summary>
     internal Task OpenAsync(string name, long sizeBytes, Func<Stream> open)
     {
-        Form = Form.WithoutAnswers();
+        Form = new();
         Plan = null;
         return StartAsync(async token =>
         {

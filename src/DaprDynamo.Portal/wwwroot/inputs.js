@@ -48,6 +48,26 @@
         }
     });
 
+    // A report holds the text twice, as JSON. Above PortalHost.MaxPageMessageSizeBytes, the server closes the connection, and the report
+    // that follows each reconnect would close it again. So a field refuses to grow that large, and never reports such a text.
+    const maxTextSizeBytes = 4_000_000;
+    const maxBytesPerCharacter = 6;
+    const refuseIfTooLarge = (event, text) => {
+        if (text.length * maxBytesPerCharacter <= maxTextSizeBytes || new Blob([JSON.stringify(text)]).size <= maxTextSizeBytes) return;
+        event.preventDefault();
+        event.stopImmediatePropagation();
+        event.target.setCustomValidity("The text was not accepted, because it exceeds 4 MB. A value can have 1 MiB.");
+        event.target.reportValidity();
+    };
+    const onField = (type, listener) => addEventListener(type, event => event.target.dataset?.reportDelay && listener(event), true);
+    // The message must not block the submission of the text that the field has kept.
+    for (const type of ["beforeinput", "keydown", "focusout"]) onField(type, ({ target }) => target.setCustomValidity(""));
+    onField("beforeinput", event => {
+        const { value, selectionStart, selectionEnd } = event.target;
+        if (event.data) refuseIfTooLarge(event, value.slice(0, selectionStart) + event.data + value.slice(selectionEnd));
+    });
+    onField("change", event => refuseIfTooLarge(event, event.target.value));
+
     // The server must have the text before the click or the submission that uses it.
     document.addEventListener("focusout", ({ target }) => flush(target), true);
     document.addEventListener("keydown", ({ target, key }) => key === "Enter" && target instanceof HTMLInputElement && flush(target), true);

@@ -71,19 +71,6 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("sku", 1, 1)]
-    [InlineData("cart/", 1200, 3)]
-    [InlineData("ku", 2, 4)]
-    [InlineData("cart/*", 1200, 3)]
-    [InlineData("cart/*99", 21, 3)]
-    [InlineData("*ku", 2, 3)]
-    public async Task Search_that_prefers_a_seek_scans_only_if_no_key_starts_with_the_text(string text, int keyCount, int requestCount)
-    {
-        await _listing.StartAsync(new KeyQuery { Search = text }, prefersSeek: true);
-        Assert.Equal((ListingState.Complete, keyCount, requestCount), (_listing.Current.State, Names.Count(), _handler.Requests.Count));
-    }
-
-    [Theory]
     [InlineData("demo/user/*", "demo/user/* demo/user/1 old/demo/user/2")]
     [InlineData("DEMO*1", "demo/cart/1 demo/user/1")]
     [InlineData("user**demo", "")]

@@ -10,6 +10,8 @@ public sealed class SiblingMergeTests
     [InlineData("""{"a":1}|{"b":2}""", """{"a":1,"b":2}""", "")]
     [InlineData("""["milk","bread"]|["milk","eggs"]""", """["milk","bread","eggs"]""", "")]
     [InlineData("""{"items":["milk"],"note":"x"}|{"items":["eggs"],"note":"y"}""", """{"items":["milk","eggs"],"note":"x"}""", "$.note")]
+    [InlineData("""["tea","tea","milk"]|["tea","tea","eggs"]""", """["tea","tea","milk","eggs"]""", "")]
+    [InlineData("""[1,null]|[null,2,1,null,1]|[2,2]""", """[1,null,2,null,1,2]""", "")]
     [InlineData("""1|2""", "1", "$")]
     [InlineData("""{"a":{"b":{"c":1}}}|{"a":{"b":{"c":2,"d":3}}}""", """{"a":{"b":{"c":1,"d":3}}}""", "$.a.b.c")]
     [InlineData("""null|null""", "null", "")]

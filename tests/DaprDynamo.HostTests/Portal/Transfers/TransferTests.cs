@@ -52,13 +52,14 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
     {
         var content = ImportOptionParser.ParseEncoding("windows-1250").GetBytes(text);
         await using var session = fixture.CreateSession(await fixture.SignInAsync(OperatorToken));
-        await session.ChangeAsync(new() { KeyField = "id", ValueField = "v", Types = types });
         await OpenAsync(session, "first.csv", content);
+        await session.ChangeAsync(new() { KeyField = "id", ValueField = "v", Types = types });
 
         await session.ChangeAsync(session.Form.AnswersTo(session.Question).Single(offered => offered.Label == answer).Form);
         Assert.Equal($"1={value}", ImportRun.Format(Assert.Single(session.Plan!.Check.Preview)));
 
         await OpenAsync(session, "second.csv", content);
+        Assert.Equal(new ImportForm(), session.Form);
         Assert.Null(session.Plan);
     }
 

@@ -56,6 +56,26 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    public async Task Editor_refuses_a_paste_that_would_break_the_connection()
+    {
+        Needs.Chromium();
+        var key = $"paste-{Guid.NewGuid():N}";
+        await portal.CreateAsync(key, 1);
+        await using var tab = await portal.OpenAsync($"/keys?key={key}");
+        await tab.Button("Edit").ClickAsync();
+        await Editor(tab).FocusAsync();
+
+        await tab.Page.Keyboard.InsertTextAsync(new string('7', 6_000_000));
+
+        Assert.Contains("4 MB", await Editor(tab).EvaluateAsync<string>("field => field.validationMessage"), StringComparison.Ordinal);
+        await Assertions.Expect(Editor(tab)).ToHaveValueAsync("1");
+        await Editor(tab).FillAsync("2");
+        await ReviewAndSaveAsync(tab);
+        await Assertions.Expect(Value(tab)).ToContainTextAsync("2");
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
     public async Task Key_can_be_created_edited_deleted_and_restored()
     {
         await using var tab = await portal.OpenAsync("/keys");

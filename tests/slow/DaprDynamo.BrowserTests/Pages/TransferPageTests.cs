@@ -42,7 +42,7 @@ public sealed class TransferPageTests(PortalFixture portal)
     }
 
     [Fact]
-    public async Task Options_that_remain_from_the_previous_file_are_visible()
+    public async Task Each_file_starts_without_the_options_of_the_previous_one()
     {
         await using var tab = await portal.OpenAsync("/keys/import-export");
         var preview = tab.Page.GetByRole(AriaRole.Table);
@@ -53,11 +53,8 @@ public sealed class TransferPageTests(PortalFixture portal)
 
         await ChooseCsvAsync(tab, "key,name,city\n2,Bob,Rome");
 
-        await Expect(preview).ToContainTextAsync("""{"name":"Bob"}""");
-        await Expect(tab.Field("Columns to import")).ToBeVisibleAsync();
-        await tab.Field("Columns to import").ClearAsync();
         await Expect(preview).ToContainTextAsync("Rome");
-        await Expect(tab.Field("Columns to import")).ToBeVisibleAsync();
+        await Expect(tab.Field("Columns to import")).ToHaveValueAsync("");
     }
 
     [Fact]

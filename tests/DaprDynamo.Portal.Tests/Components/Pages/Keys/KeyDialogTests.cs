@@ -14,6 +14,8 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
 
 public sealed class KeyDialogTests : PortalTestContext
 {
+    private const string DeleteButton = "button.mud-button-filled-error";
+
     private readonly IRenderedComponent<MudDialogProvider> _dialogs;
 
     public KeyDialogTests()
@@ -81,6 +83,46 @@ public sealed class KeyDialogTests : PortalTestContext
             _dialogs.Find(".state-mark").TextContent.Trim());
     }
 
+    [Fact]
+    public async Task Delete_by_prefix_asks_again_if_keys_were_added_since_the_count()
+    {
+        var keys = new FakeKeySet("cart/1");
+        Nodes.Respond = request => Task.FromResult(request.Method == HttpMethod.Get ? keys.Respond(request) : DeletedPage(3, next: null));
+        await ShowAsync(new DialogParameters<DeleteByPrefixDialog> { { it => it.ListQuery, new KeyQuery { Prefix = "cart/" } } });
+        WaitForText("Delete 1 key");
+        keys.All.AddRange([FakeKeySet.Of("cart/2"), FakeKeySet.Of("cart/3")]);
+
+        ConfirmDeletion("cart/");
+
+        WaitForText("Confirm again");
+        Assert.True(_dialogs.Find(DeleteButton).HasAttribute("disabled"));
+        Assert.DoesNotContain(Nodes.Requests, IsDelete);
+        WaitForText("Delete 3 keys");
+        ConfirmDeletion("cart/");
+        WaitForText("3 of 3 deleted");
+    }
+
+    [Fact]
+    public async Task Stopped_delete_by_prefix_counts_the_request_in_flight_and_sends_no_other()
+    {
+        var keys = new FakeKeySet("cart/1", "cart/2", "cart/3");
+        var inFlight = new TaskCompletionSource<HttpResponseMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Nodes.Respond = request => request.Method == HttpMethod.Get ? Task.FromResult(keys.Respond(request)) : inFlight.Task;
+        await ShowAsync(new DialogParameters<DeleteByPrefixDialog> { { it => it.ListQuery, new KeyQuery { Prefix = "cart/" } } });
+        WaitForText("Delete 3 keys");
+        ConfirmDeletion("cart/");
+        await Poll.UntilAsync(() => Nodes.Requests.Any(IsDelete), () => _dialogs.Markup);
+
+        _dialogs.Press("Stop");
+        WaitForText("Stopping");
+        inFlight.SetResult(DeletedPage(2, next: "cart/2"));
+
+        WaitForText(">2 of 3 deleted<");
+        WaitForText("Stopped.");
+        Assert.Single(Nodes.Requests, IsDelete);
+        Assert.Equal(["operator: delete keys with prefix cart/: stopped: 2 keys"], await ReadAuditAsync());
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
@@ -146,5 +188,18 @@ public sealed class KeyDialogTests : PortalTestContext
         var service = Services.GetRequiredService<IDialogService>();
         await _dialogs.InvokeAsync(() => service.ShowAsync<T>("Title", parameters, PortalDialog.Options));
         _dialogs.WaitForElement(".dialog-form");
+    }
+
+    private static bool IsDelete(string request) => request.StartsWith("DELETE ", StringComparison.Ordinal);
+
+    private static HttpResponseMessage DeletedPage(int count, string? next) => FakeNodes.Json(new { message = "ok", count, next });
+
+    private void WaitForText(string text) =>
+        _dialogs.WaitForAssertion(() => Assert.Contains(text, _dialogs.Markup, StringComparison.Ordinal));
+
+    private void ConfirmDeletion(string prefix)
+    {
+        _dialogs.Change(".key-field input[aria-describedby]", prefix);
+        _dialogs.Click(DeleteButton);
     }
 }

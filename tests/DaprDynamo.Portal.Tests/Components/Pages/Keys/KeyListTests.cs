@@ -41,6 +41,18 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Fact]
+    public void Search_in_a_large_cluster_continues_beyond_the_keys_that_start_with_its_text()
+    {
+        var stats = TestStats.Of(1) with { Store = new(1_000_000, 0, 0, 0) };
+        Cluster.Update(cluster => cluster.With("node-1", node => node with { Stats = stats }));
+        _keys.All.Add(FakeKeySet.Of("shop/user/2/wishlist"));
+
+        var list = RenderList(new KeyQuery { Search = "user/*/wishlist" });
+
+        list.WaitForAssertion(() => Assert.Equal(["shop/user/2/wishlist"], Names(list)));
+    }
+
+    [Fact]
     [Trait("Tier", "Second")]
     public async Task Descending_list_is_flat_by_default_and_shows_a_new_key_at_the_top()
     {
