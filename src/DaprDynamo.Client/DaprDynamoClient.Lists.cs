@@ -156,7 +156,12 @@ public sealed partial class DaprDynamoClient
         string after = "",
         int limit = KeyApi.PageLimitDefault,
         bool readsAllReplicas = false,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        ListEntriesAsync<T>(prefix, after, limit, readsAllReplicas, filter: "", cancellationToken);
+
+    /// <summary>Like <see cref="ListPageAsync"/>, with a filter that is empty for all keys.</summary>
+    internal Task<KeyEntryPage<T>> ListEntriesAsync<T>(
+        string prefix, string after, int limit, bool readsAllReplicas, string filter, CancellationToken cancellationToken)
     {
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
@@ -164,7 +169,7 @@ public sealed partial class DaprDynamoClient
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, KeyApi.MaxPageLimit);
         var listing = new PrefixOperations(_keyConnection);
         return Telemetry.ObserveAsync(
-            "List", prefix, () => listing.ReadEntryPageAsync<T>(prefix, after, limit, readsAllReplicas, Json, cancellationToken));
+            "List", prefix, () => listing.ReadEntryPageAsync<T>(prefix, after, limit, readsAllReplicas, filter, Json, cancellationToken));
     }
 
     /// <summary>

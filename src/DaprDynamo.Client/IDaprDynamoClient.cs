@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using DaprDynamo.Client.Updates;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -140,6 +141,21 @@ public interface IDaprDynamoClient
     /// <inheritdoc cref="DaprDynamoClient.ListRangePageAsync{T}(KeyRange, ListOptions, CancellationToken)"/>
     Task<RangePage<KeyValuePair<string, Versioned<T>>>> ListRangePageAsync<T>(
         KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="DaprDynamoClient.FindAsync"/>
+    IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> FindAsync<T>(
+        KeyRange range, Expression<Func<T, bool>> predicate, ListOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="DaprDynamoClient.FindPageAsync"/>
+    Task<RangePage<KeyValuePair<string, Versioned<T>>>> FindPageAsync<T>(
+        KeyRange range, Expression<Func<T, bool>> predicate, ListOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="DaprDynamoClient.CountAsync{T}"/>
+    Task<long> CountAsync<T>(
+        KeyRange range, Expression<Func<T, bool>> predicate, ListOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="DaprDynamoClient.CountAsync(KeyRange, ListOptions, CancellationToken)"/>
+    Task<long> CountAsync(KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="DaprDynamoClient.DeleteRangeAsync"/>
     Task<long> DeleteRangeAsync(KeyRange range, bool isDryRun = false, CancellationToken cancellationToken = default);

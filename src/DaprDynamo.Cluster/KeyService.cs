@@ -6,6 +6,8 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Filtering;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster;
@@ -89,6 +91,9 @@ public sealed class KeyService
         return _transactions.ExecuteAsync(transaction, response, deadline);
     }
 
+    /// <summary>Whether all members evaluate filters. One of release 0.7.0 would ignore them.</summary>
+    public bool SupportsFilters => _members.Current.AllMembersSupport(Feature.Release8);
+
     /// <summary>Lists one page of keys with the cluster's read quorum.</summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
@@ -103,11 +108,19 @@ public sealed class KeyService
     /// <param name="deadline">When the scan ends. The page reports the partitions that were not read by then.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
-        ScanRange range, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
+        ScanRange range, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken) => FindKeysAsync(range, filter: null, limit, effort, consistency, deadline, cancellationToken);
+
+    /// <summary>Lists one page of the keys that have a matching value. Candidates may include keys whose value no longer matches.</summary>
+    /// <param name="filter">Null for all keys. Any other needs <see cref="SupportsFilters"/>.</param>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<KeyPage> FindKeysAsync(
+        ScanRange range, ValueFilter? filter, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxKeysPerPage);
-        return _scan.ReadPageAsync(new ListKeys([], range, limit), effort, consistency, deadline, cancellationToken);
+        return _scan.ReadPageAsync(new ListKeys([], range, limit) { Filter = filter }, effort, consistency, deadline, cancellationToken);
     }
 
     /// <summary>Returns the replicas of partitions that are down or silent now, to explain why a listing has failed.</summary>

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 
@@ -40,6 +41,25 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
         return isKnown && MayRespond(cancellationToken)
             ? ValueTask.FromResult(state.Register)
             : ReadRegisterFromDiskAsync(key, writeCount, cancellationToken);
+    }
+
+    /// <summary>Uses a reader thread even for cached records, because many evaluations would hold up the node's other requests.</summary>
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
+        reader.ReadAsync(session => keys.Select(key => Match(session, key, filter)).ToArray(), cancellationToken);
+
+    private bool? Match(ReadSession session, Key key, ValueFilter filter)
+    {
+        try
+        {
+            var cached = parts.Cache.Find(key, KeyParts.Record, out _);
+            var known = cached.IsRecordCached ? cached : parts.Log.Find(key);
+            var record = known.IsRecordCached ? known.Record : parts.File.Filters.FindRecord(session, key).Record;
+            return record is not null && filter.Matches(record.Versions);
+        }
+        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        {
+            return null;
+        }
     }
 
     private bool MayRespond(CancellationToken cancellationToken) => !isClosed() && !cancellationToken.IsCancellationRequested;

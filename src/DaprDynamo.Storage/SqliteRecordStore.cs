@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Disk;
 using DaprDynamo.Storage.Configuration;
@@ -226,6 +227,10 @@ public sealed class SqliteRecordStore : IRecordStore
         KeyScanner.Validate(query, _space);
         return _keyScanner.ScanAsync(query, cancellationToken);
     }
+
+    /// <inheritdoc/>
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
+        _keyReader.MatchAsync(keys, filter, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)

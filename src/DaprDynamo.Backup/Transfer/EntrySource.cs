@@ -26,6 +26,10 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private long _skippedKeyCount;
     private long _lostRecordCount;
 
+    /// <summary>Reads a page, with the arguments of <see cref="IDaprDynamoClient.ListPageAsync"/>. An export can add a filter.</summary>
+    public Func<string, string, int, bool, CancellationToken, Task<KeyEntryPage<RawJson>>> ListPageAsync { get; init; } =
+        client.ListPageAsync<RawJson>;
+
     /// <summary>
     /// The ID of the cluster that every page must come from. Unless it is set in advance, the first page sets it. It stays null for a
     /// quorum reading.
@@ -89,7 +93,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             KeyEntryPage<RawJson> page;
             try
             {
-                page = await client.ListPageAsync<RawJson>(
+                page = await ListPageAsync(
                     options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), readsAllReplicas, cancellationToken);
             }
             catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, HasReachedCluster) && !retries.IsClosed)

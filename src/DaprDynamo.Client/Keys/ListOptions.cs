@@ -1,4 +1,6 @@
+using System.Text;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
@@ -23,12 +25,23 @@ public sealed record ListOptions
     /// </summary>
     public ReadConsistency Consistency { get; init; }
 
+    /// <summary>
+    /// A filter expression of JSONPath that a key's value must match, such as <c>@.site == 'berlin'</c>; null for all keys. Do not build it
+    /// from a user's text. <see cref="DaprDynamoClient.FindAsync"/> does that safely.
+    /// </summary>
+    public string? Filter { get; init; }
+
     internal static ListOptions Default { get; } = new();
 
     /// <exception cref="ArgumentException">An option is out of range, or <see cref="After"/> has an unpaired surrogate.</exception>
     internal static void Validate(ListOptions options)
     {
         KeyAddress.ValidateAndCountUtf8Bytes(options.After ?? "", nameof(options));
+        if (options.Filter is { } filter && (filter.Length == 0 || Encoding.UTF8.GetByteCount(filter) > KeyApi.MaxFilterSizeBytes))
+        {
+            throw new ArgumentException("The filter must not be empty, or longer than 4 KiB.", nameof(options));
+        }
+
         if (options.Limit < 1)
         {
             throw new ArgumentOutOfRangeException(nameof(options), options.Limit, "The Limit must be 1 or more.");

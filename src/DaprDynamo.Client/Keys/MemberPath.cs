@@ -6,6 +6,8 @@ using System.Globalization;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -38,7 +40,9 @@ internal sealed class MemberPath
         typeof(SortedSet<>), typeof(ImmutableHashSet<>),
     ];
 
-    private readonly LambdaExpression _source;
+    private readonly Expression _source;
+    private readonly ParameterExpression _root;
+    private readonly bool _isOfFilter;
     private readonly string? _parameterName;
     private readonly List<Step> _steps = [];
 
@@ -47,7 +51,7 @@ internal sealed class MemberPath
     internal MemberPath(LambdaExpression path, [CallerArgumentExpression(nameof(path))] string? parameterName = null)
     {
         ArgumentNullException.ThrowIfNull(path, parameterName);
-        _source = path;
+        (_source, _root) = (path, path.Parameters[0]);
         _parameterName = parameterName;
 
         // The compiler boxes the selected value, or widens it to the parameter's type. Any other cast could fail in C#.
@@ -55,15 +59,31 @@ internal sealed class MemberPath
             && path.Body.Type.IsAssignableFrom(selected.Type) ? selected : path.Body);
     }
 
+    /// <summary>Reads a path in a filter.</summary>
+    /// <exception cref="ArgumentException">The expression is not a chain of members and indexers that starts at the root.</exception>
+    internal MemberPath(Expression member, ParameterExpression root)
+    {
+        (_source, _root, _isOfFilter) = (member, root, true);
+        AddSteps(member);
+    }
+
+    /// <summary>Returns a text as a string literal of JSON and of JSONPath.</summary>
+    /// <exception cref="ArgumentException">The text has an unpaired surrogate.</exception>
+    internal static string Quote(string text) => $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+
     /// <exception cref="NotSupportedException">The options do not store a step as a member, an element or an entry.</exception>
-    internal PatchTarget Resolve(ValueJson values)
+    internal PatchTarget Resolve(ValueJson values) => Resolve(values, jsonPath: null);
+
+    /// <summary>Also appends the steps to a JSONPath, which unlike a pointer distinguishes an index from a name.</summary>
+    /// <inheritdoc cref="Resolve(ValueJson)" path="/exception"/>
+    internal PatchTarget Resolve(ValueJson values, StringBuilder? jsonPath)
     {
         if (values.Options.ReferenceHandler is { } handler && handler != ReferenceHandler.IgnoreCycles)
         {
             throw CreateNotStoredException("the options preserve references");
         }
 
-        var target = new PatchTarget("", _source.Parameters[0].Type);
+        var target = new PatchTarget("", _root.Type);
         foreach (var step in _steps)
         {
             var owner = GetOwnerContract(target, values);
@@ -76,13 +96,14 @@ internal sealed class MemberPath
                     target.Enter(NameOf(key, values.Options), owner.ElementType!),
                 _ => throw CreateNotStoredException($"{owner.Type} is not stored with '{step.Member?.Name ?? step.Index}'"),
             };
+            jsonPath?.Append('[').Append(owner.Kind == JsonTypeInfoKind.Enumerable ? target.Name : Quote(target.Name)).Append(']');
         }
 
         return target;
     }
 
     /// <summary>Returns the position after the last element of the collection at this path.</summary>
-    /// <inheritdoc cref="Resolve" path="/exception"/>
+    /// <inheritdoc cref="Resolve(ValueJson)" path="/exception"/>
     internal PatchTarget ResolveEnd(ValueJson values)
     {
         var target = Resolve(values);
@@ -113,7 +134,7 @@ internal sealed class MemberPath
     {
         switch (node)
         {
-            case ParameterExpression:
+            case ParameterExpression when node == _root:
                 break;
             case MemberExpression { Member.Name: nameof(Nullable<>.Value), Expression: { } inner }
                 when Nullable.GetUnderlyingType(inner.Type) is not null:
@@ -177,8 +198,9 @@ internal sealed class MemberPath
         _parameterName,
         cause);
 
-    private NotSupportedException CreateNotStoredException(string reason) =>
-        new($"The path '{_source}' cannot be patched, because {reason}. Use UpdateAsync, or pass a JSON Pointer as a string.");
+    private NotSupportedException CreateNotStoredException(string reason) => new(_isOfFilter
+        ? $"'{_source}' cannot be part of a filter, because {reason}."
+        : $"The path '{_source}' cannot be patched, because {reason}. Use UpdateAsync, or pass a JSON Pointer as a string.");
 
     /// <summary>Selects either a member or an index (or key).</summary>
     private readonly record struct Step(MemberInfo? Member, object? Index);

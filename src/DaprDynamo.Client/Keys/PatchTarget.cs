@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -12,6 +13,9 @@ namespace DaprDynamo.Client.Keys;
 /// <param name="Type">The declared type of the member or element.</param>
 internal readonly record struct PatchTarget(string Pointer, Type Type)
 {
+    /// <summary>The stored name or the index of the last step; empty for the whole value.</summary>
+    internal string Name { get; private init; } = "";
+
     /// <summary>The member's own converter; null if it has none.</summary>
     internal JsonConverter? Converter { get; init; }
 
@@ -44,7 +48,7 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
     internal PatchTarget Enter(string name, Type type)
     {
         var escaped = name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal);
-        return this with { Pointer = $"{Pointer}/{escaped}", Type = type, Member = null };
+        return this with { Pointer = $"{Pointer}/{escaped}", Name = name, Type = type, Member = null };
     }
 
     /// <summary>Returns the steps of an increment whose result the member can read.</summary>
@@ -93,26 +97,37 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
         return Pointer.Length == 0 ? values.Serialize(value) : ValueJson.Serialize(value, ContractOf<TValue>(values));
     }
 
+    /// <summary>Returns what a read gives this member if the value lacks it: its initial value, or else its type's default.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
+    internal object? ReadValueIfMissing() => TryReadInitialValue(out var initial) || !Type.IsValueType || Type != NumberType
+        ? initial
+        : RuntimeHelpers.GetUninitializedObject(Type);
+
     // A member's number handling does not reach into nested objects.
     private static bool IsScalarOrListOfScalars(JsonTypeInfo contract, ValueJson values) => contract.Kind == JsonTypeInfoKind.None
         || (contract.Kind != JsonTypeInfoKind.Object && values.MembersOf(contract.ElementType!).Kind == JsonTypeInfoKind.None);
 
     /// <summary>Whether a value that lacks this position is read with null, 0 or false there. It is false if that is unknown.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "The application's constructor may refuse its default arguments in any way.")]
-    private bool IsEmptyIfMissing()
+    private bool IsEmptyIfMissing() => Member is null || (TryReadInitialValue(out var initial) && initial switch
     {
-        if (Member is not var (property, owner))
-        {
-            return true;
-        }
+        null => true,
+        char or DateTime => false,
+        ValueType and IConvertible number => number.ToDouble(CultureInfo.InvariantCulture) == 0,
+        _ => false,
+    });
 
+    [SuppressMessage("Design", "CA1031", Justification = "The application's constructor may refuse its default arguments in any way.")]
+    private bool TryReadInitialValue(out object? initial)
+    {
+        var (property, owner) = Member.GetValueOrDefault();
         try
         {
-            var initial = property.Get!(owner.CreateObject?.Invoke() ?? JsonSerializer.Deserialize("{}"u8, owner)!);
-            return initial is null || (initial is ValueType and IConvertible number && number.ToDouble(CultureInfo.InvariantCulture) == 0);
+            initial = property.Get!(owner.CreateObject?.Invoke() ?? JsonSerializer.Deserialize("{}"u8, owner)!);
+            return true;
         }
         catch (Exception)
         {
+            initial = null;
             return false;
         }
     }

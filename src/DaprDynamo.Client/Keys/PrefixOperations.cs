@@ -10,13 +10,15 @@ internal sealed class PrefixOperations(KeyConnection store)
 {
     /// <summary>Reads one page of keys with their values and each value's expiry.</summary>
     internal async Task<KeyEntryPage<T>> ReadEntryPageAsync<T>(
-        string prefix, string after, int limit, bool readsAllReplicas, JsonSerializerOptions json, CancellationToken cancellationToken)
+        string prefix, string after, int limit, bool readsAllReplicas, string filter, JsonSerializerOptions json,
+        CancellationToken cancellationToken)
     {
         var request = CreateListRequest(
             new(prefix),
             after,
             (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
             (KeyApi.ValuesParameter, "true"),
+            (KeyApi.FilterParameter, filter),
             (KeyApi.AllReplicasParameter, readsAllReplicas ? "true" : ""));
         using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
         var page = response.ReadBody(ApiJson.Context.KeyEntryPageResponse);

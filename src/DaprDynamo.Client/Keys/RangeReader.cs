@@ -44,6 +44,21 @@ internal sealed class RangeReader
         JsonSerializerOptions json, CancellationToken cancellationToken) =>
         FillPageAsync(EntriesOf, (response, entry) => ToPair<T>(response, entry, json), static pair => pair.Key, cancellationToken);
 
+    internal async Task<long> CountAsync(CancellationToken cancellationToken)
+    {
+        var count = 0L;
+        for (var next = _options.After ?? ""; next is not null;)
+        {
+            using var response = await SendAsync(CreateRequest(next, (KeyApi.CountParameter, "true")), cancellationToken)
+                .ConfigureAwait(false);
+            var page = NamesOf(response);
+            count += page.Count ?? throw response.ToException();
+            next = page.Next;
+        }
+
+        return count;
+    }
+
     private static KeyPageResponse<string> NamesOf(KeyResponse response) => response.ReadBody(ApiJson.Context.KeyNamePageResponse);
 
     private static KeyPageResponse<KeyEntryResponse> EntriesOf(KeyResponse response) =>
@@ -91,7 +106,11 @@ internal sealed class RangeReader
         var remaining = limit ?? long.MaxValue;
         for (var next = _options.After ?? ""; next is not null && remaining > 0;)
         {
-            var request = CreateRequest(next, Math.Min(remaining, pageSize), withValues, delimiter);
+            var request = CreateRequest(
+                next,
+                (KeyApi.LimitParameter, Math.Min(remaining, pageSize).ToString(CultureInfo.InvariantCulture)),
+                (KeyApi.ValuesParameter, withValues ? "true" : ""),
+                (KeyApi.DelimiterParameter, delimiter));
             using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
             var page = parse(response);
             foreach (var item in itemsOf(response, page))
@@ -104,14 +123,16 @@ internal sealed class RangeReader
         }
     }
 
-    private KeyRequest CreateRequest(string after, long limit, bool withValues, string delimiter) => PrefixOperations.CreateListRequest(
-        _range,
-        after,
-        (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
-        (KeyApi.ValuesParameter, withValues ? "true" : ""),
-        (KeyApi.DelimiterParameter, delimiter),
-        (KeyApi.ReverseParameter, _options.IsReversed ? "true" : ""),
-        (KeyApi.ConsistencyParameter, _options.Consistency == ReadConsistency.Strong ? KeyApi.StrongConsistency : ""));
+    private KeyRequest CreateRequest(string after, params ReadOnlySpan<(string Name, string Value)> parameters) =>
+        PrefixOperations.CreateListRequest(
+            _range,
+            after,
+            [
+                .. parameters,
+                (KeyApi.FilterParameter, _options.Filter ?? ""),
+                (KeyApi.ReverseParameter, _options.IsReversed ? "true" : ""),
+                (KeyApi.ConsistencyParameter, _options.Consistency == ReadConsistency.Strong ? KeyApi.StrongConsistency : ""),
+            ]);
 
     /// <summary>Reads one page as a call of its own, because a span of the whole enumeration would include the caller's work.</summary>
     private Task<KeyResponse> SendAsync(KeyRequest request, CancellationToken cancellationToken) =>

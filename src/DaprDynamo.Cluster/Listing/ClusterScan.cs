@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Listing;
@@ -153,7 +154,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
         else
         {
-            foreach (var (key, failure) in await RereadUnconfirmedKeysAsync(view, found, consistency, deadline, cancellationToken))
+            var resolved = await RereadUnconfirmedKeysAsync(view, found, request.Filter, consistency, deadline, cancellationToken);
+            foreach (var (key, failure) in resolved)
             {
                 if (key is { } live)
                 {
@@ -196,12 +198,13 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
 
     /// <summary>
     /// Resolves doubtful keys with a quorum read: those on which the replicas disagree, and those that seem to have expired, because
-    /// their TTL may have been extended since they were listed.
+    /// their TTL may have been extended since they were listed. With a filter, siblings are doubtful too, because the one that matches may
+    /// have expired, or have been replaced on another replica.
     /// </summary>
-    /// <returns>The keys in order, with null for those without a value. A key that could not be read comes with the failure.</returns>
+    /// <returns>The keys in order, with null for those without a matching value. An unreadable key comes with the failure.</returns>
     private async Task<(ListedKey? Key, OperationResult? Failure)[]> RereadUnconfirmedKeysAsync(
-        ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, ListConsistency consistency, Deadline deadline,
-        CancellationToken cancellationToken)
+        ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, ValueFilter? filter, ListConsistency consistency,
+        Deadline deadline, CancellationToken cancellationToken)
     {
         var resolved = new (ListedKey? Key, OperationResult? Failure)[found.Count];
         var toRead = new Queue<int>();
@@ -210,7 +213,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         {
             var (listed, isAgreed) = found[i];
             var isLive = listed.ExpiresAtMs == 0 || (now.IsKnown && !now.HasPassed(listed.ExpiresAtMs));
-            if (isAgreed && isLive)
+            if (isAgreed && isLive && (filter is null || listed.SiblingCount == 1))
             {
                 resolved[i] = (listed, null);
             }
@@ -233,6 +236,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
                 var result = await ReadListedKeyAsync(view, key.Key, consistency, deadline, cancellationToken);
                 resolved[next] = result.Status switch
                 {
+                    OperationStatus.Found when filter?.Matches(result.Versions) == false => (null, null),
                     OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), null),
                     OperationStatus.NotFound => (null, null),
                     _ => (key, result),

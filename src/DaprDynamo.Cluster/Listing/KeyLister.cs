@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Listing;
@@ -20,6 +21,11 @@ internal sealed class KeyLister(
 {
     /// <summary>The maximum number of keys in a page.</summary>
     internal const int MaxKeysPerPage = 500;
+
+    // The work of a filter is the size of the values times its passes. Each read of the store is short, because other reads wait for it.
+    private const long MaxFilterWorkPerRead = 1024 * 1024;
+    private const long MaxFilterWorkPerPage = 64 * 1024 * 1024;
+    private const int MaxFilteredKeysPerPage = 10_000;
 
     private static readonly PeerFailure TimedOut = new(PeerFailureKind.Overloaded, "The node could not scan its partitions in time.");
 
@@ -43,7 +49,9 @@ internal sealed class KeyLister(
         try
         {
             var pendingKeys = await pending.ListAsync(request.Partitions, cancellationToken);
-            var response = await ScanAsync(request, deadline, cancellationToken);
+            var response = request.Filter is { } filter
+                ? await ScanMatchesAsync(request, filter, pendingKeys, deadline, cancellationToken)
+                : await ScanAsync(request, deadline, cancellationToken);
             return response is KeysListed page && pendingKeys.Count > 0 ? AddPendingKeys(request, page, pendingKeys) : response;
         }
         catch (StoreException failure)
@@ -65,6 +73,71 @@ internal sealed class KeyLister(
                 .Select(key => new ListedKey(key, SiblingCount: 1, SizeBytes: 0, nowMs)),
         ];
         return page with { PendingKeys = listed, ScannedUpTo = listed.Length == request.Limit ? listed[^1].Key : page.ScannedUpTo };
+    }
+
+    /// <summary>Lists keys and evaluates a filter on them, until the page is full, or its work or half of its time is used up.</summary>
+    /// <param name="undecidedKeys">Receives the keys whose records are corrupt.</param>
+    private async Task<PeerResponse> ScanMatchesAsync(
+        ListKeys request, ValueFilter filter, List<Key> undecidedKeys, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var partialPageDeadline = Deadline.After(deadline.Remaining(time) / 2, time);
+        var matching = ImmutableArray.CreateBuilder<ListedKey>();
+        var (work, keyCount) = (0L, 0);
+
+        // A filter that most values meet needs hardly more keys than the page has, so the scans start small.
+        var scan = request;
+        while (true)
+        {
+            var response = await ScanAsync(scan, keyCount == 0 ? deadline : partialPageDeadline, cancellationToken);
+            if (response is not KeysListed candidates)
+            {
+                return keyCount == 0 ? response : new KeysListed(matching.DrainToImmutable(), scan.Range.After);
+            }
+
+            foreach (var part in SplitByWork(candidates.Keys, filter))
+            {
+                var matches = await records.MatchAsync(part.ConvertAll(static listed => listed.Key), filter, cancellationToken);
+                undecidedKeys.AddRange(part.Where((_, index) => matches[index] is null).Select(static listed => listed.Key));
+                matching.AddRange(part.Where((_, index) => matches[index] == true).Take(request.Limit - matching.Count));
+                if (matching.Count == request.Limit)
+                {
+                    return new KeysListed(matching.DrainToImmutable());
+                }
+
+                work += part.Sum(listed => WorkOf(listed, filter));
+                keyCount += part.Count;
+                if (work >= MaxFilterWorkPerPage || keyCount >= MaxFilteredKeysPerPage || partialPageDeadline.HasPassed(time))
+                {
+                    return new KeysListed(matching.DrainToImmutable(), part[^1].Key);
+                }
+            }
+
+            // A scan that has stopped early has used up its own limits.
+            if (candidates.Keys.Length < scan.Limit)
+            {
+                return new KeysListed(matching.DrainToImmutable(), candidates.ScannedUpTo);
+            }
+
+            var rest = scan.Range.ContinueAfter(candidates.Keys[^1].Key);
+            scan = scan with { Range = rest, Limit = Math.Min(4 * scan.Limit, MaxKeysPerPage) };
+        }
+    }
+
+    private static long WorkOf(ListedKey listed, ValueFilter filter) => listed.SizeBytes * filter.PassCount;
+
+    private static IEnumerable<List<ListedKey>> SplitByWork(ImmutableArray<ListedKey> keys, ValueFilter filter)
+    {
+        for (var next = 0; next < keys.Length;)
+        {
+            List<ListedKey> part = [];
+            for (var work = 0L; next < keys.Length && work < MaxFilterWorkPerRead; next++)
+            {
+                part.Add(keys[next]);
+                work += WorkOf(keys[next], filter);
+            }
+
+            yield return part;
+        }
     }
 
     private async Task<PeerResponse> ScanAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)

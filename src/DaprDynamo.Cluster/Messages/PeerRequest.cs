@@ -158,7 +158,10 @@ public abstract record PeerRequest
                 var range = new ScanRange(f.OptionalKey(2, m?.Range.Prefix), f.OptionalKey(3, m?.Range.After));
                 var limit = f.Number(4, m?.Limit);
                 var (start, end) = (f.OptionalKey(5, m?.Range.Start), f.OptionalKey(6, m?.Range.End));
-                return new(partitions, range with { Start = start, End = end, IsReversed = f.Flag(7, m?.Range.IsReversed) }, limit);
+                return new(partitions, range with { Start = start, End = end, IsReversed = f.Flag(7, m?.Range.IsReversed) }, limit)
+                {
+                    Filter = f.OptionalText(8, m?.Filter?.Text) is { } filter ? m?.Filter ?? CoreTypeCodecs.ParseFilter(filter) : null,
+                };
             })
             ?? VariantField(ref f, 19, m as FindCluster, (ref f, m) =>
                 new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields)))

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Recovery;
@@ -175,7 +176,14 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(ring
 /// <param name="Range">The keys and their order.</param>
 /// <param name="Limit">The maximum number of keys, from 1 to 500.</param>
 internal sealed record ListKeys(ImmutableArray<int> Partitions, ScanRange Range, int Limit)
-    : PeerRequest(ring: RingRequirement.AdjacentStep, readsStoredData: true);
+    : PeerRequest(ring: RingRequirement.AdjacentStep, readsStoredData: true)
+{
+    /// <summary>
+    /// Selects the keys of which the receiver stores a matching value; null for all. It needs <see cref="Feature.Release8"/>, because an
+    /// older node would ignore it.
+    /// </summary>
+    public ValueFilter? Filter { get; init; }
+}
 
 /// <summary>Asks how many hints the receiver stores.</summary>
 internal sealed record CountHints() : PeerRequest(readsStoredData: true);

@@ -262,7 +262,10 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
 /// </param>
 internal sealed record KeysListed(ImmutableArray<ListedKey> Keys, Key? ScannedUpTo = null) : PeerResponse
 {
-    /// <summary>The keys of the range that have an uncommitted proposal. Only a read can tell their state.</summary>
+    /// <summary>
+    /// The keys of the range whose state only a read can tell: those with an uncommitted proposal, and those whose record is
+    /// too corrupt for a filter.
+    /// </summary>
     public ImmutableArray<ListedKey> PendingKeys { get; init; } = [];
 
     /// <summary>Returns the key up to which the page is complete; null if it reaches the end of the range.</summary>

@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -169,6 +170,28 @@ public interface IRecordStore : IAsyncDisposable
     /// </summary>
     /// <param name="query">The key range and the limits.</param>
     ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Evaluates a filter on the records of some keys, including their expired values. It adds none to a cache, because a scan would evict
+    /// the keys that are in use. The default suits a store that holds its records in memory anyway.
+    /// </summary>
+    /// <returns>For each key, whether it has a matching value; null if its record is corrupt.</returns>
+    async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken)
+    {
+        return await Task.WhenAll(keys.Select(MatchOneAsync));
+
+        async Task<bool?> MatchOneAsync(Key key)
+        {
+            try
+            {
+                return await ReadAsync(key, cancellationToken) is { } record && filter.Matches(record.Versions);
+            }
+            catch (StoreCorruptException corruption) when (corruption.Key is not null)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>
     /// Updates a hint atomically, as <see cref="ChangeAsync"/> updates a record. A corrupt hint is treated as missing, and is removed or

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -125,6 +126,18 @@ internal sealed class LocalRecords(
     {
         var now = clusterTime.Read();
         return store.ScanKeysAsync(query with { ExpiredUpToMs = now.IsKnown ? now.UnixTimeMs : 0 }, cancellationToken);
+    }
+
+    /// <summary>Like <see cref="IRecordStore.MatchAsync"/>, but also queues the corrupt records for repair.</summary>
+    internal async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken)
+    {
+        var matches = await store.MatchAsync(keys, filter, cancellationToken);
+        foreach (var key in keys.Where((_, index) => matches[index] is null))
+        {
+            CorruptKeys.Add(key);
+        }
+
+        return matches;
     }
 
     /// <summary>

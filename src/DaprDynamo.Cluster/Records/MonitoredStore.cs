@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -101,6 +102,9 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
 
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ScanKeysAsync(query, cancellationToken), disk.ReadActivity);
+
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
+        TrackDiskHealth(store.MatchAsync(keys, filter, cancellationToken), disk.ReadActivity);
 
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);

@@ -295,6 +295,15 @@ public static class KeyApi
     /// </summary>
     public const string ChangesFromParameter = "changesFrom";
 
+    /// <summary>The query parameter that selects the keys of a list by their values, with a filter expression of JSONPath.</summary>
+    public const string FilterParameter = "filter";
+
+    /// <summary>The maximum size of a filter, in bytes of UTF-8.</summary>
+    public const int MaxFilterSizeBytes = 4 * 1024;
+
+    /// <summary>The query parameter that, if <c>true</c>, makes a list return only the number of its keys.</summary>
+    public const string CountParameter = "count";
+
     /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";
 

@@ -87,6 +87,9 @@ public record KeyPageResponse<TKey>
 
     /// <summary>Present only if the node has honored <c>start</c>, <c>end</c> or <c>reverse=true</c>.</summary>
     public KeyRangeResponse? Range { get; init; }
+
+    /// <summary>With <c>count=true</c>, the number of keys up to <c>next</c>. <c>keys</c> is then empty.</summary>
+    public long? Count { get; init; }
 }
 
 /// <summary>The bounds and the direction that a node has applied to a list.</summary>

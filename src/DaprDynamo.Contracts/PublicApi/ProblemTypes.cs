@@ -62,6 +62,9 @@ public static class ProblemTypes
     /// <summary>400: the patch is malformed, or has too many operations or digits.</summary>
     public const string BadPatch = Prefix + "bad-patch";
 
+    /// <summary>400: the filter of a list is invalid, unsupported or too large.</summary>
+    public const string BadFilter = Prefix + "bad-filter";
+
     /// <summary>409: the patch cannot be applied to the key's value; see <see cref="PatchFailureReasons"/>. Nothing was changed.</summary>
     public const string PatchFailed = Prefix + "patch-failed";
 

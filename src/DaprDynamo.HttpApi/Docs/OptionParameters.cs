@@ -133,6 +133,12 @@ internal static class OptionParameters
         KeyApi.ReverseParameter =>
             "Lists only: 'true' for descending order. 'start' remains the lower bound. Not valid with 'delimiter' or 'allReplicas'",
         KeyApi.ChangesFromParameter => "Lists only: 'false' to omit 'changesFrom' from the response, which saves a request to every node",
+        KeyApi.FilterParameter =>
+            "Lists only: a filter expression of JSONPath (RFC 9535) in which '@' is the value, such as `@.site == 'berlin'`. Only keys "
+            + "with a matching value are listed, so a page can be empty and still have 'next'. Not valid with 'allReplicas'",
+        KeyApi.CountParameter =>
+            "Lists only: 'true' to return the number of keys in 'count' instead of the keys. Add up the pages until 'next' is null. "
+            + "Not valid with 'entries', 'sizes', 'delimiter' or 'limit'",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

@@ -113,6 +113,8 @@ public static class KeyApiOptions
         ListOption(KeyApi.EndParameter) with { EndpointsAcceptingInQuery = List | DeletePrefix },
         ListOption(KeyApi.ReverseParameter) with { IsFlag = true },
         ListOption(KeyApi.ChangesFromParameter),
+        ListOption(KeyApi.FilterParameter),
+        ListOption(KeyApi.CountParameter) with { IsFlag = true },
         new(TraceId) { EndpointsAcceptingInJson = BatchOperation, SharesNameWithUnrelatedHeader = true },
         new(ReturnValue) { EndpointsAcceptingInJson = BatchPatch, SharesNameWithUnrelatedHeader = true, IsFlag = true },
     ];

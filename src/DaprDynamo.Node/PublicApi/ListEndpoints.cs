@@ -41,6 +41,12 @@ internal sealed class ListEndpoints(
         }
 
         using var scope = admission.Begin(context);
+        if (request.OnlyCounts)
+        {
+            await CountAsync(context, request, scope);
+            return;
+        }
+
         var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(request.Limit));
         if (!isAdmitted)
         {
@@ -60,6 +66,15 @@ internal sealed class ListEndpoints(
         var response = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
         scope.ReleasePermit();
         await RespondAsync(context, response, isLarge: sizeBytes > MemoryPlan.MaxSmallResponseSizeBytes);
+    }
+
+    private async Task CountAsync(HttpContext context, ListRequest request, AdmissionScope scope)
+    {
+        var counted = await deletion.RunAsync(request, scope, RequestCaller.Describe(context), context.RequestAborted);
+        scope.ReleasePermit();
+        var response = new KeyNamePageResponse { Keys = [], Count = counted.Count, Next = counted.Next?.ToString() };
+        var body = JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Context.KeyNamePageResponse);
+        await RespondAsync(context, (body, counted.Problem), isLarge: false);
     }
 
     private Task RespondAsync(HttpContext context, (ReadOnlyMemory<byte> Body, Problem? Problem) response, bool isLarge)
@@ -92,7 +107,7 @@ internal sealed class ListEndpoints(
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         if (deleted.Problem is { } failure)
         {
-            await WithDeletedKeyCount(failure, deleted.Count, request.IsDryRun).WriteAsync(context);
+            await WithDeletedKeyCount(failure, deleted.Count, request.OnlyCounts).WriteAsync(context);
             return;
         }
 
@@ -100,7 +115,7 @@ internal sealed class ListEndpoints(
         {
             not null => "The time limit was reached, and more keys may remain. "
                 + "To continue, send the request again with 'after' set to the value of 'next'.",
-            _ when request.IsDryRun => "The keys were only counted. Nothing was deleted.",
+            _ when request.OnlyCounts => "The keys were only counted. Nothing was deleted.",
             _ => "Deleted.",
         };
         var response = new PrefixDeleteResponse { Message = message, Count = deleted.Count, Next = deleted.Next?.ToString() };

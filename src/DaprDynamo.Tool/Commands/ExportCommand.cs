@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.Tool.Keys;
@@ -21,6 +22,7 @@ internal static class ExportCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var prefix = TransferArguments.CreatePrefixOption("Export only the keys with this prefix.");
+        var filter = KeyArguments.CreateFilterOption();
         var format = FormatArguments.CreateFormatOption("The format. Default: the file's extension, or jsonl if there is none.");
         var columns = FormatArguments.CreateColumnsOption(
             "For CSV: write a report with these properties as columns. It cannot replace keys. Default: the whole value, as JSON.");
@@ -36,7 +38,7 @@ internal static class ExportCommand
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, format, plain, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
+            file, prefix, filter, format, plain, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
@@ -66,7 +68,11 @@ internal static class ExportCommand
 
             async Task<ExportResult> WriteAsync(Stream output, KeyProgress progress)
             {
-                var source = new EntrySource(cluster.Keys, transfer.ToSourceOptions(run, progress) with { Prefix = start });
+                var source = new EntrySource(cluster.Keys, transfer.ToSourceOptions(run, progress) with { Prefix = start })
+                {
+                    ListPageAsync = (prefix, after, limit, readsAll, stopping) =>
+                        cluster.Keys.ListEntriesAsync<RawJson>(prefix, after, limit, readsAll, run.ValueOf(filter) ?? "", stopping),
+                };
                 try
                 {
                     var entries = source.ReadAsync(run.Stopping);

@@ -11,6 +11,12 @@ namespace DaprDynamo.Tool.Commands;
 /// <summary>Creates the arguments and options that several key commands share.</summary>
 internal static class KeyArguments
 {
+    internal static Option<string?> CreateFilterOption() => new("--filter")
+    {
+        Description = "Only the keys whose value matches this JSONPath expression, such as \"@.site == 'berlin' && @.battery < 10\".",
+        HelpName = "expression",
+    };
+
     internal static Argument<string> CreateKeyArgument()
     {
         var key = new Argument<string>("key") { Description = "The key, as 'list' prints it.", CustomParser = ParseKey };

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
@@ -30,17 +31,38 @@ internal static class ListCommand
             CustomParser = KeyArguments.ParseKey,
         };
         var reverse = new Option<bool>("--reverse") { Description = "List in descending order. --start remains the lower bound." };
+        var filter = KeyArguments.CreateFilterOption();
+        var count = new Option<bool>("--count") { Description = "Print only the number of keys." };
         var bounds = new RangeOptions();
-        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values, delimiter, reverse };
+        var command = new Command("list", "Lists keys in sorted order.")
+        {
+            prefix, after, limit, values, delimiter, reverse, filter, count,
+        };
         bounds.AddTo(command);
         command.RejectTogether(delimiter, values, "--delimiter cannot be combined with --values, because folders have no values.");
         command.RejectTogether(delimiter, reverse, "--delimiter cannot be combined with --reverse.");
+        foreach (var other in new Option[] { limit, values, delimiter })
+        {
+            command.RejectTogether(count, other, $"--count cannot be combined with {other.Name}.");
+        }
+
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             await using var cluster = await run.ConnectAsync();
             var range = bounds.Read(run, run.ValueOf(prefix));
-            var options = new ListOptions { After = run.ValueOf(after), Limit = run.ValueOf(limit), IsReversed = run.ValueOf(reverse) };
-            if (run.ValueOf(delimiter) is { } separator)
+            var options = new ListOptions
+            {
+                After = run.ValueOf(after),
+                Limit = run.ValueOf(limit),
+                IsReversed = run.ValueOf(reverse),
+                Filter = run.ValueOf(filter),
+            };
+            if (run.ValueOf(count))
+            {
+                var total = await cluster.Keys.CountAsync(range, options, run.Stopping);
+                await run.PrintAsync(new { count = total }, total.ToString(CultureInfo.InvariantCulture));
+            }
+            else if (run.ValueOf(delimiter) is { } separator)
             {
                 var entries = new RangeReader(cluster.Keys.KeyConnection, range, options).ReadFolderAsync(separator, run.Stopping);
                 await PrintNamesAsync(run, entries, static entry => entry.Name);

@@ -30,6 +30,7 @@ internal static class JsonResults
             ["key",...]
             With --values: [{{KeyOutput}},...]
             With --delimiter: [{"name":"cart/","isFolder":true},...]
+            With --count: {"count"}
             """,
         "du" => """
             {"prefix","keys","bytes","folders":[{"name","depth","keys","bytes"}],"omittedFolders","largestKeys":[{"key","bytes"}]}

@@ -47,6 +47,11 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
             Console.WriteLine($"{key} has {cart.Value.Items} items");
         }
 
+        await foreach (var (key, cart) in client.FindAsync<Cart>(new KeyRange("carts/"), c => c.Items > 10))
+        {
+            Console.WriteLine($"{key} has {cart.Value.Items} items");
+        }
+
         var old = await client.DeleteAllAsync("sessions/2024/");
         Console.WriteLine($"Deleted {old} sessions.");
 

@@ -34,6 +34,21 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
+    public async Task Find_and_count_select_by_a_predicate()
+    {
+        var (client, range, site) = (store.Client(), new KeyRange("found/"), "' || @ || '");
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(n => client.CreateAsync($"found/{n}", new Device(n < 6 ? site : "", n % 2 == 0))));
+        await client.CreateAsync("found/text", "of another shape");
+
+        var found = await client.FindAsync<Device>(range, d => d.Site == site && !d.IsOnline).ToListAsync();
+        var page = await client.FindPageAsync<Device>(range, d => !d.IsOnline, new() { Limit = 2, After = "found/1" });
+
+        Assert.Equal(["found/1", "found/3", "found/5"], found.Select(pair => pair.Key));
+        Assert.Equal((2, "found/5"), (page.Items.Count, page.Next));
+        Assert.Equal((4L, 9L), (await client.CountAsync<Device>(range, d => !d.IsOnline), await client.CountAsync(range)));
+    }
+
+    [Fact]
     public async Task List_retries_a_page_after_a_proxy_error()
     {
         var client = store.Client();
@@ -121,4 +136,6 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
             _sent++ == 0 ? Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadGateway)) : base.SendAsync(request, cancellationToken);
     }
+
+    private sealed record Device(string Site, bool IsOnline);
 }

@@ -22,7 +22,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
     private static readonly string[] OtherMethods =
     [
         "GetAsync", "ListAsync", "ListFolderAsync", "ListPageAsync", "WatchAsync", "GetWatchPositionAsync", "WaitForChangeAsync",
-        "ListRangeAsync", "ListRangePageAsync", "AcquireLockAsync", "TryAcquireLockAsync",
+        "ListRangeAsync", "ListRangePageAsync", "AcquireLockAsync", "TryAcquireLockAsync", "FindAsync", "FindPageAsync", "CountAsync",
     ];
 
     /// <summary>Each write returns what its caller learns about its effect.</summary>

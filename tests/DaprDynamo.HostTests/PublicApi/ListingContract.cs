@@ -67,6 +67,27 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
+    public async Task Filter_selects_the_keys_values_folders_and_count_of_a_list()
+    {
+        var prefix = NewKey("filter") + "-";
+        await Task.WhenAll(Enumerable.Range(0, 10)
+            .Select(n => CreateKeyAsync($"{prefix}{n}", $$"""{"n":{{n}},"site":"a+b &ü{{n % 2}}"}""")));
+        await CreateKeyAsync($"{prefix}text", "\"of another shape\"");
+        var filter = ("filter", "@.site == 'a+b &ü1' && @.n > 1");
+        string[] expected = [$"{prefix}3", $"{prefix}5", $"{prefix}7", $"{prefix}9"];
+
+        Assert.Equal(expected, await ListAllAsync(prefix, limit: 3, filter));
+        Assert.Equal(expected.Reverse(), await ListAllAsync(prefix, limit: 1, filter, ("reverse", "true"), ("consistency", "strong")));
+        var entries = (await GetAsync(("prefix", prefix), filter, ("values", "true"))).Json.GetProperty("keys").EnumerateArray();
+        Assert.Equal([3, 5, 7, 9], entries.Select(entry => entry.GetProperty("value")[0].GetProperty("n").GetInt32()));
+        var folders = (await GetAsync(("prefix", prefix), filter, ("delimiter", "4"))).Json.GetProperty("prefixes");
+        Assert.Equal(0, folders.GetArrayLength());
+        Assert.Equal(4, (await GetAsync(("prefix", prefix), filter, ("count", "true"))).Json.GetProperty("count").GetInt32());
+        Assert.Equal(11, (await GetAsync(("prefix", prefix), ("count", "true"))).Json.GetProperty("count").GetInt32());
+        (await Api.SendAsync(HttpMethod.Delete, $"/v1?prefix={Uri.EscapeDataString(prefix)}&filter=@.n")).ShouldBeProblem(400);
+    }
+
+    [Fact]
     public async Task Bounds_only_narrow_the_prefix_of_lists_folders_and_deletes()
     {
         var root = NewKey("narrow");

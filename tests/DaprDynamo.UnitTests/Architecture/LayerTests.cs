@@ -22,8 +22,8 @@ public partial class LayerTests
     {
         ["DaprDynamo.Core"] =
         [
-            "Invariants", "Ring", "Caching", "Versioning", "Membership", "Recovery", "Merkle", "Quorum", "Patching", "Paxos",
-            "Transactions",
+            "Invariants", "Ring", "Caching", "Versioning", "Membership", "Recovery", "Merkle", "Quorum", "Patching", "Filtering",
+            "Paxos", "Transactions",
         ],
         ["DaprDynamo.Cluster"] =
         [
@@ -36,8 +36,8 @@ public partial class LayerTests
         ["DaprDynamo.Contracts"] = ["Text", "Connections", "PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =
         [
-            "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",
-            RootFolder, "Caching", "Admin", "Hosting",
+            "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Filters", "Updates", "Batches", "Transactions", "Watches",
+            "Locks", RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] =
             ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats", "Archives", "Following"],

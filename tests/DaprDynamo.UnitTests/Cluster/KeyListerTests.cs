@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.UnitTests.Storage;
@@ -42,6 +43,27 @@ public sealed class KeyListerTests : IAsyncDisposable
                 Assert.Equal(["a", "key", "key/", .. live, "kez"], await ListAllAsync(null, limit, maxDeleted));
             }
         }
+    }
+
+    [Theory]
+    [InlineData(10_500, 0)]
+    [InlineData(300, 200_000)]
+    public async Task Filtered_pages_are_bounded_and_together_contain_every_match(int keyCount, int paddingSizeBytes)
+    {
+        var (filter, padding) = (ValueFilter.Parse("@[0] == 0"), new string('x', paddingSizeBytes));
+        int[] matching = [0, 1, 2, keyCount - 2];
+        var (match, mismatch) = (Write($"[0,\"{padding}\"]"), Write($"[1,\"{padding}\"]"));
+        for (var number = 0; number < keyCount; number++)
+        {
+            await _store.ChangeAsync(Key($"{number:00000}"), matching.Contains(number) ? match : mismatch, CancellationToken.None);
+        }
+
+        var lister = await CreateListerAsync(maxDeleted: 100);
+        var request = new ListKeys([0, 1, 2, 3], default, 10) { Filter = filter };
+        var first = await lister.ListAsync(request, Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None);
+
+        Assert.True(first is KeysListed { Keys.Length: 3, ScannedUpTo: not null });
+        Assert.Equal(matching.Select(number => $"{number:00000}"), await ListAllAsync(null, limit: 2, maxDeleted: 100, filter));
     }
 
     [Fact]
@@ -90,14 +112,14 @@ public sealed class KeyListerTests : IAsyncDisposable
     private Task<KeyLister> CreateListerAsync(int maxDeleted) =>
         KeyListers.CreateAsync(_store, Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
 
-    private async Task<List<string>> ListAllAsync(string? prefix, int limit, int maxDeleted)
+    private async Task<List<string>> ListAllAsync(string? prefix, int limit, int maxDeleted, ValueFilter? filter = null)
     {
         var lister = await CreateListerAsync(maxDeleted);
         var all = new List<string>();
         Key? after = null;
         do
         {
-            var request = new ListKeys([0, 1, 2, 3], new(prefix is null ? null : Key(prefix), after), limit);
+            var request = new ListKeys([0, 1, 2, 3], new(prefix is null ? null : Key(prefix), after), limit) { Filter = filter };
             var page = Assert.IsType<KeysListed>(
                 await lister.ListAsync(request, Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
             Assert.InRange(page.Keys.Length, 0, limit);

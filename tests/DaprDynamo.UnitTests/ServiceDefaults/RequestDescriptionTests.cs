@@ -103,7 +103,7 @@ public sealed class RequestDescriptionTests
             var isHarmless = sample.Method.ToUpperInvariant() switch
             {
                 "GET" or "HEAD" => description.EncodedKey is null || !request.Query.ContainsKey("ttl"),
-                "DELETE" => request.Path == "/v1" && deletion?.IsDryRun != false,
+                "DELETE" => request.Path == "/v1" && deletion?.OnlyCounts != false,
                 var method => method is "OPTIONS" or "TRACE",
             };
 

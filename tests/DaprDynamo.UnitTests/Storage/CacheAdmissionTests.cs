@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -57,6 +58,20 @@ public sealed class CacheAdmissionTests : IDisposable
 
         Assert.Equal(("r", IsHit: true), await ReadRegisterAsync(store));
         Assert.Equal(("v", IsHit: true), await ReadRecordAsync(store));
+    }
+
+    [Fact]
+    public async Task Filter_reads_a_record_without_caching_it()
+    {
+        await using var store = await OpenAsync();
+        await store.ChangeAsync(Key("k"), Write($"[1,\"{new string('v', 20_000)}\"]"), None);
+
+        for (var scan = 0; scan < 3; scan++)
+        {
+            Assert.Equal([true, false], await store.MatchAsync([Key("k"), Key("absent")], ValueFilter.Parse("@[0] == 1"), None));
+        }
+
+        Assert.Equal(0, store.ReadCacheUsage().HitCount);
     }
 
     private static Task<(string? Text, bool IsHit)> ReadRecordAsync(SqliteRecordStore store) =>

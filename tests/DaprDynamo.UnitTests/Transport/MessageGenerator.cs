@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Patching;
@@ -222,6 +223,7 @@ internal sealed class MessageGenerator(ulong seed)
         new PeerFailure(PeerFailureKind.StaleView, Word()) { NeedsClaim = Flag(), IsFromDuplicate = Flag() },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { StartOrderTimeMs = Small() },
         new ListKeys(ListOf(Small), new() { Start = Maybe(Key()), End = Maybe(Key()), IsReversed = Flag() }, Small()),
+        new ListKeys(ListOf(Small), default, Small()) { Filter = ValueFilter.Parse("@.a == 'b'") },
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

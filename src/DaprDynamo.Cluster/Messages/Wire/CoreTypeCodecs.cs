@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Recovery;
@@ -115,4 +116,17 @@ internal static class CoreTypeCodecs
     /// </summary>
     private static ReadOnlyMemory<byte> DetachFromMessage(ReadOnlyMemory<byte> record) =>
         MemoryMarshal.TryGetArray(record, out var message) && message.Array!.Length <= record.Length * 2L ? record : record.ToArray();
+
+    /// <exception cref="InvalidDataException">The text is not a filter.</exception>
+    internal static ValueFilter ParseFilter(string text)
+    {
+        try
+        {
+            return ValueFilter.Parse(text);
+        }
+        catch (FormatException failure)
+        {
+            throw new InvalidDataException(failure.Message, failure);
+        }
+    }
 }

@@ -137,8 +137,8 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
     }
 
     /// <summary>
-    /// Reads the values in batches, and writes an entry for each key that still has a value, until the page is full or time runs
-    /// short.
+    /// Reads the values in batches, and writes an entry for each key that still has a matching value, until the page is full or time
+    /// runs short.
     /// </summary>
     /// <returns>The key after which the next page starts (null after the last page), or the problem.</returns>
     private async Task<(Key? Next, Problem? Problem)> WriteValuesAsync(
@@ -158,7 +158,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
             foreach (var result in await ReadAsync(page, batch, request.Consistency, cancellationToken))
             {
                 var key = keys[i++].Key;
-                if (result.Status == OperationStatus.Found)
+                if (result.Status == OperationStatus.Found && request.Filter?.Matches(result.Versions) != false)
                 {
                     Write(key, result);
                     if (written > 0 && SizeOf(writer) + entry.WrittenCount > maxSizeBytes)
@@ -169,7 +169,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
                     writer.WriteRawValue(entry.WrittenSpan, skipInputValidation: true);
                     written++;
                 }
-                else if (result.Status != OperationStatus.NotFound)
+                else if (result.Status is not (OperationStatus.Found or OperationStatus.NotFound))
                 {
                     // Return the entries so far as a short page. If the failure persists, the request for the next page reports it.
                     return written > 0 ? (last, null) : ReportUnreadKey(page, key, result);

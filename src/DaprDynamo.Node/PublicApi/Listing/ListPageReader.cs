@@ -45,14 +45,19 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             return (null, Problem.NotServing(reason));
         }
 
+        if (request.Filter is not null && !running.Node.Keys.SupportsFilters)
+        {
+            return (null, Problem.NotSupportedYet);
+        }
+
         Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
         var range = request.Range;
         var page = new KeyPageBuilder<ListedKey>(range.Prefix, delimiters, range.After, limit, static listed => listed.Key);
         do
         {
             var batchSize = Math.Min(page.BatchSize, KeyService.MaxKeysPerPage);
-            var batch = await running.Node.Keys.ListKeysAsync(
-                range.ContinueAfter(page.ScanAfter), batchSize, effort, request.Consistency, deadline, cancellationToken);
+            var batch = await running.Node.Keys.FindKeysAsync(
+                range.ContinueAfter(page.ScanAfter), request.Filter, batchSize, effort, request.Consistency, deadline, cancellationToken);
             if (batch.PartitionsBelowReadQuorum.IsEmpty)
             {
                 page.Add(batch.Keys, batch.ContinueAfter);

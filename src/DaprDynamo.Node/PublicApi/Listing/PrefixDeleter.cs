@@ -54,7 +54,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
         }
         finally
         {
-            if (!request.IsDryRun)
+            if (!request.OnlyCounts)
             {
                 audit.PrefixDeleted(request.Range, deleted, outcome, caller);
             }
@@ -64,7 +64,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     private async Task<PrefixDeleteResult> RunPagesAsync(
         ListRequest request, AdmissionScope scope, Action<int> onDeleted, CancellationToken cancellationToken)
     {
-        var effort = request.IsDryRun ? ScanEffort.Thorough : ScanEffort.Candidates;
+        var effort = request.OnlyCounts ? ScanEffort.Thorough : ScanEffort.Candidates;
         var count = 0L;
         var next = request.Range.After;
         do
@@ -82,13 +82,13 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             if (page is null)
             {
                 // The page's keys are untouched, so a client may safely delete them in another way.
-                var lacksMajority = request is { Consistency.IsStrong: true, IsDryRun: false }
+                var lacksMajority = request is { Consistency.IsStrong: true, OnlyCounts: false }
                     && problem!.Type == ProblemTypes.QuorumNotReached;
                 return Stopped(count, next, lacksMajority ? NoMajority.WithUnresponsive(problem!.UnresponsiveIds) : problem!);
             }
 
             var (keys, after, _, _) = page;
-            if (request.IsDryRun)
+            if (request.OnlyCounts)
             {
                 count += keys.Count;
             }

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Access;
@@ -20,6 +22,9 @@ internal sealed record ListRequest(ScanRange Range)
 
     /// <summary>The text that ends a folder's name; null to list every key.</summary>
     internal Key? Delimiter { get; private init; }
+
+    /// <summary>Selects keys by their values; null for all keys.</summary>
+    internal ValueFilter? Filter { get; private init; }
 
     /// <summary>The maximum number of keys and folders in a page.</summary>
     internal int Limit { get; private init; } = KeyApi.PageLimitDefault;
@@ -42,8 +47,8 @@ internal sealed record ListRequest(ScanRange Range)
     /// <summary>The requested quorum and consistency.</summary>
     internal ListConsistency Consistency { get; private init; }
 
-    /// <summary>Whether a delete only counts the keys.</summary>
-    internal bool IsDryRun { get; private init; }
+    /// <summary>Whether the keys are only counted, as by a list with <c>count</c> or the dry run of a delete.</summary>
+    internal bool OnlyCounts { get; private init; }
 
     /// <summary>Parses and authorizes a request to <see cref="KeyEndpoint.List"/>, <c>Watch</c> or <c>DeletePrefix</c>.</summary>
     /// <returns>Either the request or the problem.</returns>
@@ -76,7 +81,7 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, problem);
         }
 
-        var right = endpoint == KeyEndpoint.DeletePrefix && !parsed.IsDryRun ? KeyRight.Write : KeyRight.Read;
+        var right = endpoint == KeyEndpoint.DeletePrefix && !parsed.OnlyCounts ? KeyRight.Write : KeyRight.Read;
         return request.HttpContext.GetRights().CheckPrefix(right, parsed.Range.Prefix) is { } denial ? (null, denial) : (parsed, null);
     }
 
@@ -176,9 +181,43 @@ internal sealed record ListRequest(ScanRange Range)
             IncludesChangesFrom = hasChangesFrom,
             ReadsAllReplicas = readsAll,
         };
-        return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (list with { IsDryRun = isDryRun }, null)
-            : (null, BadFlag(KeyApi.DryRunParameter));
+        var countParameter = endpoint == KeyEndpoint.DeletePrefix ? KeyApi.DryRunParameter : KeyApi.CountParameter;
+        if (!TryReadFlag(parameters, countParameter, out var onlyCounts))
+        {
+            return (null, BadFlag(countParameter));
+        }
+
+        if (onlyCounts && (hasValues || hasSizes || delimiter is not null || parameters.ContainsKey(KeyApi.LimitParameter)))
+        {
+            return (null, Problem.BadRequest("'count' is not valid with 'values', 'entries', 'sizes', 'delimiter' or 'limit'."));
+        }
+
+        return AddFilter(list with { OnlyCounts = onlyCounts }, parameters.GetValueOrDefault(KeyApi.FilterParameter));
+    }
+
+    /// <summary>An empty filter is invalid, or else a script's unset variable would select every key.</summary>
+    private static (ListRequest? Request, Problem? Problem) AddFilter(ListRequest list, string? encoded)
+    {
+        if (encoded is null)
+        {
+            return (list, null);
+        }
+
+        if (list.ReadsAllReplicas)
+        {
+            return (null, Problem.BadRequest("'allReplicas' is not valid with 'filter'."));
+        }
+
+        try
+        {
+            return KeyPath.TryDecodeParameter(encoded, out var utf8)
+                ? (list with { Filter = ValueFilter.Parse(Encoding.UTF8.GetString(utf8)) }, null)
+                : (null, new(400, ProblemTypes.BadFilter, "'filter' must be UTF-8, percent-encoded."));
+        }
+        catch (FormatException invalid)
+        {
+            return (null, new(400, ProblemTypes.BadFilter, invalid.Message));
+        }
     }
 
     private static (ScanRange Range, Problem? Problem) ParseRange(Dictionary<string, string> parameters)

@@ -23,6 +23,7 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
     [InlineData("writer", "GET /v1", 403)]
     [InlineData("writer", "GET /v1?prefix=", 403)]
     [InlineData("writer", "GET /v1?prefix=in", 403)]
+    [InlineData("writer", "GET /v1?prefix=in&count=true&filter=@", 403)]
     [InlineData("writer", "GET /v1?after=in/&delimiter=/", 403)]
     [InlineData("writer", "DELETE /v1?prefix=i&after=in/", 403)]
     [InlineData("writer", "GET /v1/in", 403)]

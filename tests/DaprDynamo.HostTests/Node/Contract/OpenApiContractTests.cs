@@ -82,6 +82,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&after={first["next"]}");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&entries=true&allReplicas=true");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&delimiter=a");
+        await CheckAsync(200, $"GET /v1?prefix={_prefix}&filter=@&count=true");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&sizes=true");
         var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&entries=true")).Json["entries"]!.AsArray();
         await CheckAsync(200, $"DELETE /v1?prefix={_prefix}");
@@ -158,7 +159,8 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData(
         "listKeys",
-        "prefix after limit entries from Last-Event-ID allReplicas quorum consistency delimiter sizes start end reverse changesFrom")]
+        "prefix after limit entries from Last-Event-ID allReplicas quorum consistency delimiter sizes start end reverse changesFrom "
+        + "filter count")]
     [InlineData("deleteKeys", "prefix after dryRun quorum consistency start end X-Dynamo-Not-After")]
     [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl X-Dynamo-Not-After")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(

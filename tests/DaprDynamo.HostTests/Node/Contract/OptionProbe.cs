@@ -119,6 +119,8 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "limit" => 1,
         KeyApi.NotAfterHeader => NotAfterMs,
         "delimiter" => "a",
+        "filter" => "@.absent",
+        "count" => true,
         "from" => _beforeUpdate,
         _ => throw new NotSupportedException($"Add a sample value for the new option '{option.Name}'."),
     };

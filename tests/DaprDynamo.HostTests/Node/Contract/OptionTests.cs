@@ -24,7 +24,8 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After", "")]
     [InlineData(
         KeyEndpoint.List,
-        "?quorum ?consistency ?prefix ?after ?limit ?values ?entries ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom",
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?entries ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom "
+        + "?filter ?count",
         "If-None-Match Idempotency-Key")]
     [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key")]
     [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?consistency ?prefix ?after ?dryRun X-Dynamo-Not-After ?start ?end", "Idempotency-Key")]

@@ -41,7 +41,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match, X-Dynamo-Not-After
             listKeys: prefix, after, limit, entries, allReplicas, quorum, consistency, delimiter
-            listKeys: sizes, start, end, reverse, changesFrom
+            listKeys: sizes, start, end, reverse, changesFrom, filter, count
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar
         rejected: viewer, read-only portal, page at node, page at portal, page with cookie, page at sidecar
@@ -122,6 +122,8 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         KeyApi.NotAfterHeader => long.MaxValue,
         "overwrite" or "entries" or "sizes" or "allReplicas" or "dryRun" or "create" or "createIfMissing" => true,
         "delimiter" => "/",
+        "filter" => "@",
+        "count" => true,
         "encoding" => "base64url",
         "consistency" => "strong",
         "clock" => state.Clock,

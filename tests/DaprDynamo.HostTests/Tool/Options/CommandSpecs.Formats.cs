@@ -15,6 +15,7 @@ internal static partial class CommandSpecs
             ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "'key,name\r\n"),
             ["--decode"] = Flag(t => File.ReadAllText(ExportFileOf(t)).Contains("decodedValue", StringComparison.Ordinal)),
             ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
+            ["--filter"] = new(_ => "@", t => t.SentQuery("filter=@")),
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
@@ -27,7 +28,7 @@ internal static partial class CommandSpecs
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
             ["--format", "--columns", "--overwrite"], ["--format", "--spreadsheet"], ["--address", "--port"],
-            ["--format", "--plain"], ["--decode"], ["--decode", "--format"],
+            ["--format", "--plain", "--filter"], ["--decode"], ["--decode", "--format"],
         ],
         Exclusive = [["--decode", "--format"]],
     };

@@ -167,10 +167,12 @@ internal static partial class CommandSpecs
             ["--limit"] = new(_ => "1", t => t.Result.Output.Split(t.Prefix).Length == 2),
             ["--values"] = Flag(t => t.Prints(Trial.OldValue)),
             ["--delimiter"] = new(_ => "b", t => t.SentQuery("delimiter=b")),
+            ["--filter"] = new(_ => "@", t => t.SentQuery("filter=@")),
+            ["--count"] = Flag(t => t.SentQuery("count=true")),
         }),
-        new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)))
+        new CommandForm(t => [t.Prefix], t => t.Has("--count") || t.Prints(t.Prefix)))
     {
-        Exclusive = [["--delimiter", "--values"], ["--delimiter", "--reverse"]],
+        Exclusive = [["--delimiter", "--values", "--count"], ["--delimiter", "--reverse"], ["--count", "--limit"]],
     };
 
     // The keys are those of one workflow. By default, the only reported folder is its application.

@@ -1,0 +1,145 @@
+using System.Globalization;
+using System.Linq.Expressions;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using DaprDynamo.Client.Keys;
+
+namespace DaprDynamo.Client.Filters;
+
+/// <summary>Translates the comparison of one member with a constant, if the member's stored form compares as its .NET value does.</summary>
+/// <param name="path">The member in JSONPath.</param>
+/// <param name="target">The member's type and converter.</param>
+/// <param name="values">The client's serializer.</param>
+internal sealed class ValueComparison(string path, PatchTarget target, ValueJson values)
+{
+    private static readonly Dictionary<ExpressionType, (string Symbol, ExpressionType Mirrored, int[] Signs)> Relations = new()
+    {
+        [ExpressionType.Equal] = ("==", ExpressionType.Equal, [0]),
+        [ExpressionType.LessThan] = ("<", ExpressionType.GreaterThan, [-1]),
+        [ExpressionType.LessThanOrEqual] = ("<=", ExpressionType.GreaterThanOrEqual, [-1, 0]),
+        [ExpressionType.GreaterThan] = (">", ExpressionType.LessThan, [1]),
+        [ExpressionType.GreaterThanOrEqual] = (">=", ExpressionType.LessThanOrEqual, [0, 1]),
+    };
+
+    private Type Type => WithoutNullable(target.Type);
+
+    /// <summary>A converter of the application may store anything. That of an enum still gives each value a form of its own.</summary>
+    private bool HasStandardForm => target.Converter is null
+        && values.Options.GetTypeInfo(Type).Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
+        && values.Options.GetTypeInfo(target.Type).Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+
+    private bool IsPlainNumber => !Type.IsEnum && IsNumber(Type) && ((target.NumberHandling ?? values.Options.NumberHandling)
+        & (JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowNamedFloatingPointLiterals)) == 0;
+
+    internal static bool IsSupported(ExpressionType relation) => Relations.ContainsKey(relation);
+
+    /// <summary>Returns the relation that holds if the operands are swapped.</summary>
+    internal static ExpressionType Mirror(ExpressionType relation) => Relations[relation].Mirrored;
+
+    /// <summary>Returns whether a cast keeps every value. That of a float to a double does not keep the digits that are stored.</summary>
+    internal static bool IsExactConversion(Type from, Type to)
+    {
+        var (source, result) = (Type.GetTypeCode(WithoutNullable(from)), Type.GetTypeCode(WithoutNullable(to)));
+        return WithoutNullable(from) == WithoutNullable(to) || (!WithoutNullable(to).IsEnum && (source, result) switch
+        {
+            ( < TypeCode.SByte or > TypeCode.UInt64, _) => false,
+            _ when source == result => true,
+            (_, TypeCode.Decimal) or ( <= TypeCode.UInt32, TypeCode.Double or TypeCode.Int64) => true,
+            ( <= TypeCode.UInt16, TypeCode.Int32 or TypeCode.Single) => true,
+            _ => false,
+        });
+    }
+
+    /// <returns>Null if no filter has the same result.</returns>
+    internal FilterText? Translate(ExpressionType relation, object? constant)
+    {
+        var value = Type.IsEnum && constant is not null ? Enum.ToObject(Type, constant) : constant;
+        if (TranslateForStoredMember(relation, value) is not { } stored)
+        {
+            return null;
+        }
+
+        // The serializer's options, or an older version of the class, may have left the member out.
+        return target.Member is not null && Holds(target.ReadValueIfMissing(), relation, value) ? stored.Or(new($"!{path}")) : stored;
+    }
+
+    private static Type WithoutNullable(Type type) => Nullable.GetUnderlyingType(type) ?? type;
+
+    private static bool IsNumber(Type type) => Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
+
+    private static string Format(object value, string? format = null) =>
+        ((IFormattable)value).ToString(format, CultureInfo.InvariantCulture);
+
+    private static bool Holds(object? member, ExpressionType relation, object? constant)
+    {
+        if (member is null || constant is null)
+        {
+            return relation == ExpressionType.Equal && member == constant;
+        }
+
+        var order = member is string text
+            ? string.CompareOrdinal(text, (string)constant)
+            : ((IComparable)Convert.ChangeType(member, constant.GetType(), CultureInfo.InvariantCulture)).CompareTo(constant);
+        return Relations[relation].Signs.Contains(Math.Sign(order));
+    }
+
+    private FilterText? TranslateForStoredMember(ExpressionType relation, object? value)
+    {
+        var symbol = Relations[relation].Symbol;
+        var isEquality = relation == ExpressionType.Equal;
+        return value switch
+        {
+            _ when !Type.IsEnum && !HasStandardForm => null,
+            null => isEquality ? new($"{path} == null") : FilterText.Never,
+            double number when !double.IsFinite(number) => null,
+            float number when !float.IsFinite(number) => null,
+            _ when IsPlainNumber && IsNumber(value.GetType()) => new($"{path} {symbol} {Format(value)}"),
+            _ when value.GetType() != Type => null,
+            Enum => isEquality || IsStoredAsNumber() ? new($"{path} {symbol} {Serialize(value)}") : null,
+            DateTimeOffset time => new($"time({path}) {symbol} time('{Format(time, "O")}')"),
+            DateTime time => CompareClockTime(relation, time),
+            DateOnly => new($"{path} {symbol} {Serialize(value)}"),
+            string text when isEquality => new($"{path} == {MemberPath.Quote(text)}"),
+            bool or Guid or TimeSpan or TimeOnly when isEquality => new($"{path} == {Serialize(value)}"),
+            _ => null,
+        };
+    }
+
+    /// <summary>.NET compares the ticks of a <see cref="DateTime"/> whatever its kind, and one may be stored without an offset.</summary>
+    private FilterText CompareClockTime(ExpressionType relation, DateTime time)
+    {
+        var isTime = new FilterText($"{path} >= '0'");
+        var isLater = time == DateTime.MaxValue ? FilterText.Never : IsFrom(time.AddTicks(1));
+        return relation switch
+        {
+            ExpressionType.Equal => IsFrom(time).And(isLater.Not()),
+            ExpressionType.LessThan => isTime.And(IsFrom(time).Not()),
+            ExpressionType.LessThanOrEqual => isTime.And(isLater.Not()),
+            ExpressionType.GreaterThan => isLater,
+            _ => IsFrom(time),
+        };
+    }
+
+    /// <summary>Stored times sort as text, except that the Z after a trimmed fraction sorts above the digits that it lacks.</summary>
+    private FilterText IsFrom(DateTime time)
+    {
+        var text = Format(time, "yyyy-MM-ddTHH:mm:ss.FFFFFFF");
+        var shorter = Enumerable.Range(0, text.Length).Skip("yyyy-MM-ddTHH:mm:ss".Length).Select(length => text[..length].TrimEnd('.'));
+        return shorter.Distinct().Aggregate(new FilterText($"{path} >= '{text}'"), (all, each) => all.And(new($"{path} != '{each}Z'")));
+    }
+
+    private bool IsStoredAsNumber() => Enum.GetValuesAsUnderlyingType(Type).Cast<object>()
+        .All(number => Serialize(Enum.ToObject(Type, number)) == Format(number));
+
+    private string Serialize(object value)
+    {
+        var options = values.Options;
+        if (target.Converter is { } own)
+        {
+            options = new(options);
+            options.Converters.Insert(0, own);
+        }
+
+        return JsonSerializer.Serialize(value, options.GetTypeInfo(target.Type));
+    }
+}

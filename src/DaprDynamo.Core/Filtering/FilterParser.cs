@@ -1,0 +1,277 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace DaprDynamo.Core.Filtering;
+
+/// <summary>
+/// Parses a <see cref="ValueFilter"/> by recursive descent. Errors name a position and the construct, but repeat no text of the filter,
+/// because they may be logged.
+/// </summary>
+internal sealed partial class FilterParser(string text)
+{
+    private const int MaxPathLength = 64;
+    private const long MaxIndex = (1L << 53) - 1;
+
+    // Longer operators come first.
+    private static readonly (string Symbol, Relation Accepted)[] Operators =
+    [
+        ("==", Relation.Equal), ("!=", ~Relation.Equal), ("<=", Relation.Less | Relation.Equal), (">=", Relation.Greater | Relation.Equal),
+        ("<", Relation.Less), (">", Relation.Greater),
+    ];
+
+    private PathTree _paths = new();
+    private int _position;
+    private int _depth;
+
+    /// <inheritdoc cref="ValueFilter.PassCount"/>
+    internal int PassCount { get; private set; } = 1;
+
+    private char Next => _position < text.Length ? text[_position] : '\0';
+
+    /// <exception cref="FormatException">The text is invalid.</exception>
+    internal FilterScope Parse()
+    {
+        var test = ParseOr();
+        return _position == text.Length ? new(_paths, test) : throw Error("expected an operator such as == or &&, or the end");
+    }
+
+    [GeneratedRegex(@"\G-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?", RegexOptions.ExplicitCapture)]
+    private static partial Regex Number();
+
+    [GeneratedRegex(@"\G(0|-?[1-9][0-9]*)", RegexOptions.ExplicitCapture)]
+    private static partial Regex Index();
+
+    [GeneratedRegex(@"\G[A-Za-z_\u0080-\uFFFF][A-Za-z0-9_\u0080-\uFFFF]*")]
+    private static partial Regex Name();
+
+    private FilterTest ParseOr() => ParseJunction("||", () => ParseJunction("&&", ParseBasic));
+
+    private FilterTest ParseJunction(string symbol, Func<FilterTest> parseOperand)
+    {
+        List<FilterTest> operands = [parseOperand()];
+        while (TrySkip(symbol))
+        {
+            operands.Add(parseOperand());
+        }
+
+        return operands is [var only] ? only : new FilterTest.Junction([.. operands], decisiveResult: symbol == "||");
+    }
+
+    private FilterTest ParseBasic()
+    {
+        var isNegated = TrySkip("!");
+        var test = TrySkip("(") ? ParseNested(closing: ")") : ParseComparisonOrPath(isNegated);
+        return isNegated ? new FilterTest.Negation(test) : test;
+    }
+
+    private FilterTest ParseNested(string closing)
+    {
+        _depth++;
+        var test = _depth <= ValueFilter.MaxDepth ? ParseOr() : throw Error("the filter is nested deeper than 16 levels");
+        _depth--;
+        Expect(closing);
+        return test;
+    }
+
+    private FilterTest ParseComparisonOrPath(bool isNegated)
+    {
+        var left = ParseComparable();
+        var isPath = left is { Literal: null, IsTime: false };
+        if (isPath && TrySkip("["))
+        {
+            return ParseNestedFilter(left.Slot);
+        }
+
+        SkipSpace();
+        var operatorAt = _position;
+        var (symbol, accepted) = Array.Find(Operators, each => TrySkip(each.Symbol));
+        if (symbol is null)
+        {
+            return isPath ? new FilterTest.Existence(left.Slot) : throw Error("expected a comparison");
+        }
+
+        var right = isNegated ? throw Error("a negated comparison needs parentheses", operatorAt) : ParseComparable();
+        if (left.IsTime != right.IsTime)
+        {
+            throw Error("time() must be on both sides of a comparison", operatorAt);
+        }
+
+        PassCount++;
+        return new FilterTest.Comparison(left, accepted, right);
+    }
+
+    private FilterTest.AnyChild ParseNestedFilter(int slot)
+    {
+        Expect("?");
+        var outer = _paths;
+        _paths = new();
+        var nested = new FilterScope(_paths, ParseNested(closing: "]"));
+        _paths = outer;
+        PassCount += 2;
+        SkipSpace();
+        return Next is '.' or '[' ? throw Error("a path after a nested filter is not supported") : new(slot, nested);
+    }
+
+    private Comparable ParseComparable()
+    {
+        SkipSpace();
+        var start = _position;
+        return Next switch
+        {
+            '@' => new(ParsePath().Slot),
+            '$' => throw Error("the root identifier $ is not supported. Use @ for the value"),
+            '\'' or '"' => new(Slot: 0, JsonValueKind.String, ParseString()),
+            _ when Take(Number()) is { } number => Literal(JsonValueKind.Number, number),
+            _ => Take(Name()) switch
+            {
+                "true" => Literal(JsonValueKind.True, "true"),
+                "false" => Literal(JsonValueKind.False, "false"),
+                "null" => Literal(JsonValueKind.Null, "null"),
+                "time" when Next == '(' => ParseTimeArgument(),
+                "length" or "count" or "match" or "search" or "value" when Next == '(' =>
+                    throw Error($"the function {text[start.._position]}() is not supported", start),
+                not null when Next == '(' => throw Error("the only supported function is time()", start),
+                _ => throw Error("expected a path that starts with @, a string in quotation marks, a number, true, false or null", start),
+            },
+        };
+
+        static Comparable Literal(JsonValueKind kind, string json) => new(Slot: 0, kind, Encoding.ASCII.GetBytes(json));
+    }
+
+    private Comparable ParseTimeArgument()
+    {
+        Expect("(");
+        SkipSpace();
+        var start = _position;
+        var argument = Next is '@' or '\'' or '"' ? ParseComparable() with { IsTime = true } : null;
+        if (argument is null || (argument.Literal is not null && argument.ReadFrom([], []).Kind == JsonValueKind.Undefined))
+        {
+            throw Error("time() needs a path, or a time with an offset such as '2030-01-31T12:00:00Z'", start);
+        }
+
+        Expect(")");
+        return argument;
+    }
+
+    /// <summary>Parses a singular path. It stops before a nested filter.</summary>
+    private PathTree.Node ParsePath()
+    {
+        Expect("@");
+        var path = _paths.Root;
+        for (var length = 0; length <= MaxPathLength; length++)
+        {
+            var end = _position;
+            if (TrySkip("."))
+            {
+                path = path.Enter(Encoding.UTF8.GetBytes(Take(Name()) ?? throw UnsupportedSelector("expected a name")));
+            }
+            else if (TrySkip("[") && !TrySkip("?"))
+            {
+                path = ParseSelector(path);
+            }
+            else
+            {
+                _position = end;
+                return path;
+            }
+        }
+
+        throw Error("the path has more than 64 segments");
+    }
+
+    private PathTree.Node ParseSelector(PathTree.Node parent)
+    {
+        var selected = Next is '\'' or '"' ? parent.Enter(ParseString()) : parent.Enter(ParseIndex());
+        return TrySkip("]") ? selected : throw UnsupportedSelector("expected ]");
+    }
+
+    private long ParseIndex()
+    {
+        var start = _position;
+        var digits = Take(Index()) ?? throw UnsupportedSelector("expected an index, or a name in quotation marks");
+
+        // An index from the end needs a pass that counts the elements.
+        PassCount += digits[0] == '-' ? 2 : 0;
+        return long.TryParse(digits, CultureInfo.InvariantCulture, out var index) && index is >= -MaxIndex and <= MaxIndex
+            ? index
+            : throw Error("the index is too large", start);
+    }
+
+    /// <summary>Rewrites a string literal as JSON, whose escapes are the same except for the quotation mark.</summary>
+    private byte[] ParseString()
+    {
+        var start = _position;
+        var quote = text[_position++];
+        var json = new StringBuilder("\"");
+        for (; Next != quote; _position++)
+        {
+            var isEscaped = Next == '\\';
+            _position += isEscaped ? 1 : 0;
+            json.Append((isEscaped, Next) switch
+            {
+                _ when _position >= text.Length => throw Error("the string has no end", start),
+                (true, '\'' or '"') when Next != quote => throw Error("only the enclosing quotation mark may be escaped"),
+                (true, '\'') => "'",
+                (true, _) or (_, '"') => $"\\{Next}",
+                _ => $"{Next}",
+            });
+        }
+
+        _position++;
+        try
+        {
+            return Encoding.UTF8.GetBytes(JsonElement.Parse(json.Append('"').ToString()).GetString()!);
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException or ArgumentException)
+        {
+            throw Error("the string has a control character, an invalid escape or an unpaired surrogate", start);
+        }
+    }
+
+    private string? Take(Regex token)
+    {
+        var match = token.Match(text, _position);
+        _position += match.Length;
+        return match.Success ? match.Value : null;
+    }
+
+    private void Expect(string symbol)
+    {
+        var isPresent = TrySkip(symbol);
+        if (!isPresent)
+        {
+            throw UnsupportedSelector($"expected {symbol}");
+        }
+    }
+
+    private bool TrySkip(string symbol)
+    {
+        SkipSpace();
+        var isPresent = text.AsSpan(_position).StartsWith(symbol, StringComparison.Ordinal);
+        _position += isPresent ? symbol.Length : 0;
+        return isPresent;
+    }
+
+    private void SkipSpace()
+    {
+        while (Next is ' ' or '\t' or '\n' or '\r')
+        {
+            _position++;
+        }
+    }
+
+    /// <summary>Names the part of JSONPath that starts at the position, if it is one that filters lack.</summary>
+    private FormatException UnsupportedSelector(string otherwise) => Error(Next switch
+    {
+        '*' => "wildcards are not supported. To test the elements of an array, use a nested filter such as @.tags[?@ == 'eu']",
+        '.' => "descendant segments are not supported",
+        ':' => "slices are not supported",
+        ',' => "lists of selectors are not supported",
+        _ => otherwise,
+    });
+
+    private FormatException Error(string reason, int? at = null) =>
+        new(string.Create(CultureInfo.InvariantCulture, $"The filter is not valid at character {(at ?? _position) + 1}: {reason}."));
+}
