@@ -167,10 +167,10 @@ internal sealed class FailoverHandler(
         var cause = result.Verdict switch
         {
             var verdict when verdict == Verdict.NotDelivered => Problem.NoNodeReachable,
-            _ when deadline.IsCancellationRequested => isRead ? Problem.ReadTimedOut : Problem.WriteTimedOut,
+            _ when deadline.IsCancellationRequested || !attempts.HasLostResponse => isRead ? Problem.ReadTimedOut : Problem.WriteTimedOut,
             _ => isRead ? Problem.ReadResponseLost : Problem.WriteResponseLost,
         };
-        var problem = cause.WithUnresponsive(attempts.ListUnresponsive());
+        var problem = cause.WithUnresponsive(attempts.ListUnresponsive(KeyNodes.ListDown(cluster.Current, target.Key)));
         logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);
         return problem.ToResponse();
 

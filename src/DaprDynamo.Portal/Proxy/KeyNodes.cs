@@ -33,6 +33,11 @@ internal sealed class KeyNodes(LiveCluster live) : INodeObserver
             node => RankOf(cluster.Nodes[node.Name]));
     }
 
+    /// <summary>Returns the key's replicas that do not respond to the portal's polls. Without a key, any node may be needed.</summary>
+    internal static IEnumerable<string> ListDown(ClusterSnapshot cluster, Key? key) => cluster.Nodes.Values.Where(IsDown)
+        .Select(static node => node.Address.Name)
+        .Where(nodeId => key is null || ReplicasOf(cluster, key).Contains(nodeId));
+
     public void OnResponse(NodeAddress node, TimeSpan retryAfter)
     {
         if (retryAfter > TimeSpan.Zero)
@@ -52,9 +57,11 @@ internal sealed class KeyNodes(LiveCluster live) : INodeObserver
         ? ring.PreferenceLists[new PartitionSpace(ring.Partitions).PartitionOf(key)]
         : [];
 
+    private static bool IsDown(NodeSnapshot node) => node is { Feed: FeedState.Lost } or { IsStale: true };
+
     private int RankOf(NodeSnapshot node) => node switch
     {
-        { Feed: FeedState.Lost } or { IsStale: true } => NodeOrder.FailedRank,
+        _ when IsDown(node) => NodeOrder.FailedRank,
         _ when _setbacks.TryGetValue(node.Address.Name, out var setback) && ReferenceEquals(setback.Stats, node.Stats) => setback.Rank,
         { Feed: FeedState.Connecting } => NodeOrder.BusyRank,
         _ => NodeOrder.ResponsiveRank,
