@@ -23,9 +23,15 @@ internal sealed class ChangeEventSource
         // A record that has passed through release 0.7.0 lacks its changes, although one of them may still be running.
         var isChanging = member.Changes.IsEmpty && (member.RingChangePhase != ChangePhase.None || member.State == MemberState.New);
         _reportedByMember[member.NodeId] = isChanging ? vanished : steps;
-        var ended = isChanging ? [] : vanished.Select(last => last with { Stage = MembershipChangeStage.Unrecorded, At = now });
+        var ended = isChanging ? [] : vanished.Select(last => last with { Stage = OutcomeOf(last, member), At = now });
         return [.. ended, .. steps.ExceptBy(reported.Select(KeyOf), KeyOf)];
     }
+
+    /// <summary>Only a removal shows its outcome in the member's state.</summary>
+    private static MembershipChangeStage OutcomeOf(MembershipChangeEvent vanished, MemberRecord member) =>
+        vanished.Change == MembershipChangeKind.Removal && member is { IsRemoved: true, State: MemberState.Left }
+            ? MembershipChangeStage.Completed
+            : MembershipChangeStage.Unrecorded;
 
     private static (string ChangeId, MembershipChangeStage Stage) KeyOf(MembershipChangeEvent step) => (step.ChangeId, step.Stage);
 

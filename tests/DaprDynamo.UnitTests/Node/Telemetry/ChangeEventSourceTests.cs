@@ -53,6 +53,18 @@ public sealed class ChangeEventSourceTests
     }
 
     [Fact]
+    public void Removal_that_release_7_drops_from_the_record_is_completed()
+    {
+        var ready = RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(Joining));
+        var removing = RingPlans.Remove(Space, 3, [First, ready], ready);
+        Take(removing);
+
+        var removed = RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(removing)) with { Changes = [] };
+
+        Assert.Equal([(Removal, Completed)], Summarize(Take(removed)));
+    }
+
+    [Fact]
     public void Changes_only_follow_the_bytes_that_release_7_reads_and_do_not_alter_the_version()
     {
         var (dated, without) = (Joining.WithChangeTimes(5), Joining with { Changes = [] });

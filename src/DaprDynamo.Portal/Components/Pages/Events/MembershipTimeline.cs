@@ -10,6 +10,9 @@ namespace DaprDynamo.Portal.Components.Pages.Events;
 /// <summary>Shows each membership change as one timeline event, with the kind and the outcome that the nodes have recorded.</summary>
 internal static class MembershipTimeline
 {
+    // How long gossip may take to bring the last step of a change to a node that reports only states.
+    private static readonly TimeSpan MaxReportDelay = TimeSpan.FromMinutes(1);
+
     /// <param name="oldestFirst">The raw events of all kinds. Any step of a change may be missing or repeated.</param>
     internal static IEnumerable<TimelineEvent> Of(IReadOnlyList<ClusterEvent> oldestFirst)
     {
@@ -22,10 +25,45 @@ internal static class MembershipTimeline
             group step by step.Payload.ChangeId into change
             let nodeId = change.First().Payload.NodeId
             select DescribeChange(change.First().Id, [.. change.Select(step => step.Payload)], latestStarts[nodeId], transfers[nodeId]);
-        var states = Select<MemberEvent>(oldestFirst).GroupBy(report => report.Payload.NodeId)
-            .Select(reports => DescribeStates(reports.First().Id, [.. reports.Select(report => report.Payload)]));
+        var stepsByNode = steps.ToLookup(step => step.Payload.NodeId, step => step.Payload);
+        var states = Select<MemberEvent>(oldestFirst)
+            .Where(report => !stepsByNode[report.Payload.NodeId].Any(step => Explains(step, report.Payload)))
+            .GroupBy(report => report.Payload.NodeId)
+            .SelectMany(SplitAtPauses)
+            .Select(reports => DescribeStates(reports[0].Id, reports.ConvertAll(report => report.Payload)));
         return changes.Concat(states);
     }
+
+    /// <summary>During an upgrade, nodes of release 0.7.0 also report the states of a change that others have recorded.</summary>
+    private static bool Explains(MembershipChangeEvent step, MemberEvent report) =>
+        report.At >= step.StartedAt && report.At <= step.At + MaxReportDelay;
+
+    /// <summary>Starts a new group when a member's state changes after it has been settled for a while.</summary>
+    private static List<List<(long Id, MemberEvent Payload)>> SplitAtPauses(IEnumerable<(long Id, MemberEvent Payload)> reports)
+    {
+        List<List<(long Id, MemberEvent Payload)>> groups = [];
+        MemberEvent? previous = null;
+        foreach (var (id, report) in reports)
+        {
+            var isRepeated = previous is not null && StateOf(previous) == StateOf(report);
+            if (previous is null || (!isRepeated && IsSettled(previous) && report.At - previous.At > MaxReportDelay))
+            {
+                groups.Add([]);
+            }
+
+            if (!isRepeated)
+            {
+                groups[^1].Add((id, report));
+                previous = report;
+            }
+        }
+
+        return groups;
+
+        static (MemberState, ChangePhase, bool) StateOf(MemberEvent report) => (report.State, report.Phase, report.IsRemoved);
+    }
+
+    private static bool IsSettled(MemberEvent report) => report is { Phase: ChangePhase.None, State: not MemberState.New };
 
     private static IEnumerable<(long Id, T Payload)> Select<T>(IEnumerable<ClusterEvent> events)
         where T : TelemetryEvent => events.Where(each => each.Payload is T).Select(each => (each.Id, (T)each.Payload));
@@ -67,7 +105,7 @@ internal static class MembershipTimeline
     private static TimelineEvent DescribeStates(long id, List<MemberEvent> reports)
     {
         var states = reports.Where((report, i) => i == 0 || EventMessage.Of(report) != EventMessage.Of(reports[i - 1])).ToList();
-        var last = states[^1];
+        var last = reports[^1];
         return new()
         {
             Id = id,
@@ -76,7 +114,7 @@ internal static class MembershipTimeline
             StartedAt = last.At,
             UpdatedAt = last.At,
             State = IncidentState.Ended,
-            Tone = last is { Phase: ChangePhase.None, State: not MemberState.New } ? Tone.Good : Tone.Busy,
+            Tone = IsSettled(last) ? Tone.Good : Tone.Busy,
             Message = EventMessage.Of(last),
             Steps = [.. states.Select(state => (state.At, EventMessage.Of(state)))],
         };
