@@ -27,6 +27,7 @@ internal sealed class AdminAuditFilter(NodeOptions options, AuditEvents audit) :
         finally
         {
             var action = http.GetEndpoint()!.Metadata.GetRequiredMetadata<IEndpointNameMetadata>().EndpointName;
+            action += http.GetRouteValue("path") is string relayed && RelayEndpoint.IsRelayable(relayed) ? $" to /admin/{relayed}" : "";
             var member = http.GetRouteValue("id") as string
                 ?? (action is "leave" or "cancelLeave" or LostRecordEndpoints.AcknowledgeName ? options.NodeId : "the cluster");
             var isForced = bool.TryParse(http.Request.Query["force"], out var force) && force;

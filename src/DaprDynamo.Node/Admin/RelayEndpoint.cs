@@ -33,7 +33,7 @@ internal sealed class RelayEndpoint(
         .WithName("relay")
         .ExcludeFromDescription();
 
-    private static bool IsRelayable(string path) =>
+    internal static bool IsRelayable(string path) =>
         !path.AsSpan().ContainsAnyExcept(PathCharacters) && !path.TrimStart('/').StartsWith("relay", StringComparison.Ordinal);
 
     private async Task<IResult> RelayAsync(HttpContext context, string id, string path)
@@ -51,6 +51,13 @@ internal sealed class RelayEndpoint(
         if (!running.Membership.Current.Members.TryGetValue(id, out var member))
         {
             return new ProblemResult(new(StatusCodes.Status404NotFound, ProblemTypes.NotFound, $"{options.NodeId} knows no such member."));
+        }
+
+        // A request names no recipient, so it would change whichever member listens at the address.
+        var others = running.Membership.Current.Members.Values.Where(other => other.IsInCluster && other.NodeId != id);
+        if (others.FirstOrDefault(other => other.Address == member.Address) is { } successor)
+        {
+            return new ProblemResult(Problem.Conflict($"{id} cannot be reached, because {successor.NodeId} has the same address."));
         }
 
         try

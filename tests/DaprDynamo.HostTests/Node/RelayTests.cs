@@ -19,8 +19,10 @@ public sealed class RelayTests
         await first.WaitUntilReadyAsync();
         var settings = SettingsOf("node-2");
         settings["Dynamo:Seeds:0"] = $"node-1={first.Address}";
+        Uri address;
         await using (var second = await TestNode.StartAsync(settings))
         {
+            address = second.Address;
             await second.WaitUntilReadyAsync();
             await AssertAsync(HttpMethod.Get, "node-2/admin/stats", HttpStatusCode.Unauthorized, "type", ProblemTypes.Unauthorized);
             first.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
@@ -36,6 +38,13 @@ public sealed class RelayTests
         }
 
         await AssertAsync(HttpMethod.Post, "node-2/admin/leave", HttpStatusCode.ServiceUnavailable, "type", ProblemTypes.Unreachable);
+
+        settings["Dynamo:NodeId"] = "node-3";
+        await using var successor = await TestNode.StartAsync(TestNode.Describe(settings, configure: null) with { Address = $"{address}" });
+        await Poll.UntilAsync(
+            async () => (await first.Http.GetStringAsync(new Uri("/admin/members", UriKind.Relative))).Contains("node-3"),
+            () => "node-3 has not announced itself.");
+        await AssertAsync(HttpMethod.Get, "node-2/admin/tokens", HttpStatusCode.Conflict, "type", ProblemTypes.Conflict);
 
         async Task AssertAsync(HttpMethod method, string path, HttpStatusCode status, string property, string value)
         {
