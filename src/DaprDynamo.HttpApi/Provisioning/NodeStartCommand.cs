@@ -41,6 +41,9 @@ public sealed record NodeStartCommand(string NodeId, MembersResponse Members, Ri
             .Take(MaxSeeds),
     ];
 
+    /// <summary>Returns whether a node can start with an ID.</summary>
+    public static bool IsValidNodeId(string nodeId) => Core.Ring.NodeId.IsValid(nodeId);
+
     /// <summary>Builds the command with ports that are free on this machine, in case the new node will run here.</summary>
     public string Build() =>
         Build(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet());
@@ -86,7 +89,9 @@ public sealed record NodeStartCommand(string NodeId, MembersResponse Members, Ri
     private (List<string> Launcher, List<string> Settings) ListDaprArguments(IReadOnlySet<int> takenPorts)
     {
         // Members advertise no ports, so assume that they are numbered as in the run files.
-        var offset = Members.Members.Count;
+        var offset = byte.TryParse(NodeId.Split('-')[^1], CultureInfo.InvariantCulture, out var number) && number > 0
+            ? number - 1
+            : Members.Members.Count;
         var port = FindPort(NodeDefaults.FirstPort + offset, takenPorts, NodeDefaults.PeerPortDistance);
         var httpPort = FindPort(FirstSidecarHttpPort + offset, takenPorts);
         var internalPort = FindPort(FirstSidecarInternalPort + offset, takenPorts);

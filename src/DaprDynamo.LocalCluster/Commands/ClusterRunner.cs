@@ -35,7 +35,7 @@ internal static class ClusterRunner
                 Console.WriteLine($"Dapr state store: {stateStore.SocketPath}");
             }
 
-            PrintReadyMessage(options, nodes.Running);
+            PrintReadyMessage(options, await nodes.ListStayingAsync(cancellationToken));
             await new DepartedNodeMonitor(nodes).RunAsync(cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -291,6 +291,14 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
         return reports;
     }
 
+    /// <summary>Returns the running nodes without those that are leaving or being removed, unless that would be all of them.</summary>
+    internal async Task<IReadOnlyList<LocalNode>> ListStayingAsync(CancellationToken cancellationToken)
+    {
+        var reports = await ReadNodeReportsAsync(cancellationToken);
+        List<LocalNode> staying = [.. reports.Where(static report => !IsDeparting(report)).Select(static report => report.Node)];
+        return staying.Count > 0 ? staying : Running;
+    }
+
     public async ValueTask DisposeAsync()
     {
         _isReady = false;

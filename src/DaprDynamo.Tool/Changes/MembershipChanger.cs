@@ -144,8 +144,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         catch (DaprDynamoUnavailableException failure) when (!isNamed && failure.Outcome == OperationOutcome.NotApplied)
         {
             throw new ToolException(
-                $"{failure.Message} The node's advertised address is {member.Address}. If this machine must use a different address to "
-                + "reach the node, pass that address with --address. If the node is dead, use 'remove' instead.",
+                $"{cluster.DescribeUnreachable(member, address, failure)} If the node is dead, use 'remove' instead.",
                 ExitCodes.Unavailable);
         }
     }

@@ -68,12 +68,9 @@ internal sealed class StopSafetyChecker(ClusterConnectionSettings connection, st
 
             return response;
         }
-        catch (DaprDynamoUnavailableException failure) when (!cluster.Nodes.Contains(node))
+        catch (DaprDynamoUnavailableException failure) when (member is not null && !cluster.Nodes.Contains(node))
         {
-            throw new ToolException(
-                $"{failure.Message} The node's advertised address is {member?.Address}. "
-                + "If this machine must use a different address to reach the node, pass that address with --address.",
-                ExitCodes.Unavailable);
+            throw new ToolException(cluster.DescribeUnreachable(member, node, failure), ExitCodes.Unavailable);
         }
     }
 

@@ -116,7 +116,8 @@ internal sealed class ClusterClients : IAsyncDisposable
         if (NodeNames.AdvertisesOnlyAppId(member.NodeId, address, Nodes))
         {
             throw new ToolException(
-                $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL with --address.", ExitCodes.BadArguments);
+                $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL, or that of an upgraded node, with --address.",
+                ExitCodes.BadArguments);
         }
 
         return new NodeAddress(member.NodeId, address) { ClusterId = members.Formation };
@@ -134,6 +135,13 @@ internal sealed class ClusterClients : IAsyncDisposable
             ? new(member.NodeId, Node.Uri.AppendPath($"{AdminRelay.Path}/{Uri.EscapeDataString(member.NodeId)}"))
             : AddressOf(member, members);
     }
+
+    /// <summary>Explains why a member did not respond at the address that <see cref="RouteTo"/> returned.</summary>
+    internal string DescribeUnreachable(MemberResponse member, NodeAddress route, DaprDynamoUnavailableException failure) =>
+        route.Uri.AbsolutePath.Contains(AdminRelay.Path, StringComparison.Ordinal)
+            ? $"{member.NodeId} did not respond to the request that the member at {Node.Uri} passed on. {failure.Message}"
+            : $"{failure.Message} The node's advertised address is {member.Address}. "
+                + "If this machine must use a different address to reach the node, pass that address with --address.";
 
     /// <summary>Waits until no write that was interrupted or has an unknown outcome can overtake those of the next command.</summary>
     public async ValueTask DisposeAsync()

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Provisioning;
 using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Output;
 
@@ -47,12 +49,26 @@ internal static class JoinCommand
                 ExitCodes.BadArguments);
         }
 
+        if (!NodeStartCommand.IsValidNodeId(node))
+        {
+            throw new ToolException("The node's ID must be 1 to 63 lower-case letters, digits and inner hyphens.", ExitCodes.BadArguments);
+        }
+
         await using var cluster = await run.ConnectAsync();
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
-        if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
+        var known = members.Members.FirstOrDefault(member => member.NodeId == node && member.State != MemberState.Left);
+        if (known is null or { State: MemberState.Ready, Health: MemberHealth.Suspect })
         {
             var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, run.Stopping);
             var start = NodeStartAdvice.Of(node, cluster, members, ring);
+            if (known is not null)
+            {
+                throw new ToolException(
+                    $"{node} is already a member, but does not respond. Start it as before, with its address and data directory. "
+                    + $"For a new node, the command would be: {start.Build()}",
+                    ExitCodes.Unavailable);
+            }
+
             await run.Terminal.WriteMessageAsync($"If the new node is not running yet, run this command on its machine: {start.Build()}");
             await run.Terminal.WriteMessageAsync(
                 $"The new node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=DEAD_NODE_ID. {start.Advice}"

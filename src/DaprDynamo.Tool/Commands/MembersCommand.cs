@@ -95,11 +95,11 @@ internal static class MembersCommand
 
     private sealed record MemberLine(
         string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack,
-        string? ConfiguredZone, bool? SurvivesZoneLoss, int? DiskUsedPercent, string Condition)
+        string? ConfiguredZone, bool? SurvivesZoneLoss, int? DiskUsedPercent, string Condition, bool WaitsToLeave)
     {
         internal static MemberLine Of(MemberResponse member, MembersResponse cluster) => new(
             member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
             member.IsRemoved, member.IsReady, member.Disk?.ToString(), cluster.Upgrade?.CanRollBack, member.ConfiguredZone,
-            cluster.Zones?.SurvivesZoneLoss, member.DiskUsedPercent, MemberConditions.Of(member).ToString());
+            cluster.Zones?.SurvivesZoneLoss, member.DiskUsedPercent, MemberConditions.Of(member).ToString(), member.IsWaitingToLeave());
     }
 }

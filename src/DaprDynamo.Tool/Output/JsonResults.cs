@@ -75,7 +75,7 @@ internal static class JsonResults
             """,
         "members" => """
             [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss",
-              "diskUsedPercent","condition"},...]
+              "diskUsedPercent","condition","waitsToLeave"},...]
             """,
         "ok-to-stop" => """
             {"nodeId","stop":{"verdict","partitionsAtRisk","reasons","needsMoreNodes"},"loseDisk":{...}}

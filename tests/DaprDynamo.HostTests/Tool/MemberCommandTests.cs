@@ -23,6 +23,7 @@ public sealed class MemberCommandTests
         Assert.Equal(
             "node-4", (await joined.WithTimeoutAsync(() => cluster.Output(20))).ShouldSucceed().Json.GetProperty("node").GetString());
 
+        (await tool.RunAsync("join", "Node_9")).ShouldEndWith(ExitCodes.BadArguments);
         (await tool.RunAsync("leave", "node-9")).ShouldEndWith(ExitCodes.NotFound);
         (await tool.RunAsync("leave", "node-4")).ShouldSucceed();
         await cluster.StopAsync("node-4");
@@ -50,6 +51,7 @@ public sealed class MemberCommandTests
 
         await Poll.UntilAsync(async () => await IsShownAsync(), () => $"{accepted.StatusCode} {members}");
         Assert.Contains("daprdynamo leave node-2 --cancel", members!.Messages, StringComparison.Ordinal);
+        Assert.True((await tool.RunAsync("members", "--json")).Json[1].GetProperty("waitsToLeave").GetBoolean());
         (await tool.RunAsync("leave", "node-2", "--cancel")).ShouldSucceed();
         await Poll.UntilAsync(async () => !await IsShownAsync(), () => $"{members}");
 
