@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 
 namespace DaprDynamo.Client.Filters;
@@ -15,6 +16,37 @@ internal static class ExpressionValues
 
     internal static object? Evaluate(Expression expression) =>
         Expression.Lambda<Func<object?>>(Expression.Convert(expression, typeof(object))).Compile(preferInterpretation: true)();
+
+    /// <summary>Evaluates a chain of members and indexers as if one of its parts had a given value.</summary>
+    /// <returns>False if the rest of the chain does not exist in that value.</returns>
+    internal static bool TryEvaluateWith(Expression chain, Expression part, object? value, out object? result)
+    {
+        try
+        {
+            result = Evaluate(new Replacer(part, Expression.Constant(value, part.Type)).Visit(chain));
+            return true;
+        }
+        catch (Exception failure) when (failure is NullReferenceException or ArgumentException or InvalidOperationException
+            or KeyNotFoundException or IndexOutOfRangeException)
+        {
+            result = null;
+            return false;
+        }
+    }
+
+    /// <summary>Returns the object whose member or element an expression selects; null if it selects none.</summary>
+    internal static Expression? OwnerOf(Expression part) => part switch
+    {
+        MemberExpression member => member.Expression,
+        BinaryExpression element => element.Left,
+        _ => (part as MethodCallExpression)?.Object,
+    };
+
+    private sealed class Replacer(Expression part, Expression replacement) : ExpressionVisitor
+    {
+        [return: NotNullIfNotNull(nameof(node))]
+        public override Expression? Visit(Expression? node) => node == part ? replacement : base.Visit(node);
+    }
 
     private sealed class ParameterFinder : ExpressionVisitor
     {

@@ -3,6 +3,7 @@ using System.Linq.Expressions;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Filters;
 
@@ -24,7 +25,10 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
         var filter = TranslateBody(predicate, values);
         var isObject = values.MembersOf(predicate.Parameters[0].Type).Kind == JsonTypeInfoKind.Object;
         var needsGuard = isObject && (filter == FilterText.Always || filter.Text.Contains('!', StringComparison.Ordinal));
-        return (needsGuard ? filter.And(IsNoObject.Not()) : filter).Text;
+        var text = (needsGuard ? filter.And(IsNoObject.Not()) : filter).Text;
+        return Encoding.UTF8.GetByteCount(text) <= KeyApi.MaxFilterSizeBytes
+            ? text
+            : throw new NotSupportedException("The predicate's filter would be longer than 4 KiB. Use fewer comparisons or candidates.");
     }
 
     private static FilterText TranslateBody(LambdaExpression test, ValueJson values) =>
@@ -83,7 +87,7 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
         }
 
         var (path, target) = Resolve(member);
-        return new ValueComparison(path, target, values).Translate(relation, constant)
+        return new ValueComparison(path, target, values).Translate(relation, constant, OmissionsOf(member))
             ?? throw Unsupported(operand, $"the stored form of a {target.Type} does not allow this comparison");
     }
 
@@ -98,16 +102,17 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
             ("Any", [var list]) => AnyOf(list, FilterText.Always),
             ("Any", [var list, LambdaExpression test]) => AnyOf(list, TranslateBody(test, values)),
             ("All", [var list, LambdaExpression test]) => AnyOf(list, TranslateBody(test, values).Not()).Not(),
-            ("Contains", [_, _] or [_, _, ConstantExpression { Value: null }]) => Contains(WithoutSpan(arguments[0]), arguments[1]),
+            ("Contains", [_, _] or [_, _, ConstantExpression { Value: null }]) =>
+                Contains(WithoutSpan(arguments[0]), arguments[1], call.Method.GetParameters()[call.Object is null ? 1 : 0].ParameterType),
             _ => throw Unsupported(call, "the only supported methods are Any, All and Contains of a collection"),
         };
     }
 
-    private FilterText Contains(Expression list, Expression item)
+    private FilterText Contains(Expression list, Expression item, Type elementType)
     {
         if (!ExpressionValues.UsesParameter(item))
         {
-            var element = Expression.Parameter(item.Type, "element");
+            var element = Expression.Parameter(elementType, "element");
             var ofElement = new FilterTranslator(element, values);
             return AnyOf(list, ofElement.Compare(element, ExpressionType.Equal, ExpressionValues.Evaluate(item)));
         }
@@ -123,7 +128,27 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
         var (path, target) = Resolve(list);
         var isPlainArray = target is { Converter: null, NumberHandling: null }
             && values.MembersOf(target.Type).Kind == JsonTypeInfoKind.Enumerable;
-        return isPlainArray ? new($"{path}[?{test.Text}]") : throw Unsupported(list, "it is not stored as a plain array");
+        var hasInitialElements = OmissionsOf(list).Any(static omitted => omitted.Value is IEnumerable items && items.Cast<object?>().Any());
+        return isPlainArray && !hasInitialElements
+            ? new($"{path}[?{test.Text}]")
+            : throw Unsupported(list, "it is not stored as a plain array, or a read fills it with initial elements");
+    }
+
+    /// <summary>
+    /// The serializer's options, or an older version of the class, may have left out a member or one of its owners. Returns a test for each
+    /// of those cases, with the value that a read then gives the member.
+    /// </summary>
+    private IEnumerable<(FilterText Test, object? Value)> OmissionsOf(Expression member)
+    {
+        for (var part = member; ExpressionValues.OwnerOf(part) is { } owner; part = owner)
+        {
+            var (path, target) = Resolve(part);
+            if (target.Member is not null && ExpressionValues.TryEvaluateWith(member, part, target.ReadValueIfMissing(), out var value))
+            {
+                var ownerPath = Resolve(owner).Path;
+                yield return (new(owner == current ? $"!{path}" : $"!{path} && {ownerPath} && {ownerPath} != null"), value);
+            }
+        }
     }
 
     private (string Path, PatchTarget Target) Resolve(Expression member)
@@ -135,7 +160,7 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
         }
         catch (ArgumentException)
         {
-            throw Unsupported(member, $"it is not a chain of properties and indexers that starts at '{current.Name}'");
+            throw Unsupported(member, $"it is not a path from '{current.Name}' without an operator or an inexact cast");
         }
 
         var path = new StringBuilder("@");

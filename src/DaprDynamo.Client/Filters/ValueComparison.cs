@@ -50,17 +50,16 @@ internal sealed class ValueComparison(string path, PatchTarget target, ValueJson
         });
     }
 
+    /// <param name="relation">How the member must compare with the constant.</param>
+    /// <param name="constant">The other operand.</param>
+    /// <param name="omissions">The ways in which the member may be left out, and what a read gives it then.</param>
     /// <returns>Null if no filter has the same result.</returns>
-    internal FilterText? Translate(ExpressionType relation, object? constant)
+    internal FilterText? Translate(ExpressionType relation, object? constant, IEnumerable<(FilterText Test, object? Value)> omissions)
     {
         var value = Type.IsEnum && constant is not null ? Enum.ToObject(Type, constant) : constant;
-        if (TranslateForStoredMember(relation, value) is not { } stored)
-        {
-            return null;
-        }
-
-        // The serializer's options, or an older version of the class, may have left the member out.
-        return target.Member is not null && Holds(target.ReadValueIfMissing(), relation, value) ? stored.Or(new($"!{path}")) : stored;
+        return TranslateForStoredMember(relation, value) is { } stored
+            ? omissions.Where(omitted => Holds(omitted.Value, relation, value)).Aggregate(stored, static (any, each) => any.Or(each.Test))
+            : null;
     }
 
     private static Type WithoutNullable(Type type) => Nullable.GetUnderlyingType(type) ?? type;

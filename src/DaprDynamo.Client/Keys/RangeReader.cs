@@ -52,7 +52,7 @@ internal sealed class RangeReader
             using var response = await SendAsync(CreateRequest(next, (KeyApi.CountParameter, "true")), cancellationToken)
                 .ConfigureAwait(false);
             var page = NamesOf(response);
-            count += page.Count ?? throw response.ToException();
+            count += page.Count ?? throw PrefixOperations.CreateNotUpgradedException();
             next = page.Next;
         }
 
@@ -112,7 +112,7 @@ internal sealed class RangeReader
                 (KeyApi.ValuesParameter, withValues ? "true" : ""),
                 (KeyApi.DelimiterParameter, delimiter));
             using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
-            var page = parse(response);
+            var page = PrefixOperations.RequireFiltered(parse(response), hasFilter: _options.Filter is not null);
             foreach (var item in itemsOf(response, page))
             {
                 remaining--;

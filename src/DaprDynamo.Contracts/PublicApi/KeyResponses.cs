@@ -90,6 +90,9 @@ public record KeyPageResponse<TKey>
 
     /// <summary>With <c>count=true</c>, the number of keys up to <c>next</c>. <c>keys</c> is then empty.</summary>
     public long? Count { get; init; }
+
+    /// <summary>Present in a page of keys only if the node has honored <c>filter</c>.</summary>
+    public bool? Filtered { get; init; }
 }
 
 /// <summary>The bounds and the direction that a node has applied to a list.</summary>

@@ -12,6 +12,13 @@ namespace DaprDynamo.Core.Filtering;
 internal sealed partial class FilterParser(string text)
 {
     private const int MaxPathLength = 64;
+
+    // One value is evaluated without interruption, so its worst case must stay well below the time after which a disk counts as stalled.
+    private const int MaxPassCount = 32;
+
+    // A comparison with a literal outside nested filters reads only one token, which is seldom large.
+    private const double PassesOfSimpleComparison = 1.0 / 16;
+
     private const long MaxIndex = (1L << 53) - 1;
 
     // Longer operators come first.
@@ -24,9 +31,11 @@ internal sealed partial class FilterParser(string text)
     private PathTree _paths = new();
     private int _position;
     private int _depth;
+    private bool _isInNestedFilter;
+    private double _passCount = 1;
 
     /// <inheritdoc cref="ValueFilter.PassCount"/>
-    internal int PassCount { get; private set; } = 1;
+    internal int PassCount => (int)Math.Ceiling(_passCount);
 
     private char Next => _position < text.Length ? text[_position] : '\0';
 
@@ -89,6 +98,7 @@ internal sealed partial class FilterParser(string text)
         var (symbol, accepted) = Array.Find(Operators, each => TrySkip(each.Symbol));
         if (symbol is null)
         {
+            AddPasses(_isInNestedFilter ? 1 : 0);
             return isPath ? new FilterTest.Existence(left.Slot) : throw Error("expected a comparison");
         }
 
@@ -98,18 +108,18 @@ internal sealed partial class FilterParser(string text)
             throw Error("time() must be on both sides of a comparison", operatorAt);
         }
 
-        PassCount++;
+        AddPasses(_isInNestedFilter || (left.Literal ?? right.Literal) is null ? 1 : PassesOfSimpleComparison);
         return new FilterTest.Comparison(left, accepted, right);
     }
 
     private FilterTest.AnyChild ParseNestedFilter(int slot)
     {
         Expect("?");
-        var outer = _paths;
-        _paths = new();
+        var outer = (_paths, _isInNestedFilter);
+        (_paths, _isInNestedFilter) = (new(), true);
         var nested = new FilterScope(_paths, ParseNested(closing: "]"));
-        _paths = outer;
-        PassCount += 2;
+        (_paths, _isInNestedFilter) = outer;
+        AddPasses(2);
         SkipSpace();
         return Next is '.' or '[' ? throw Error("a path after a nested filter is not supported") : new(slot, nested);
     }
@@ -193,7 +203,7 @@ internal sealed partial class FilterParser(string text)
         var digits = Take(Index()) ?? throw UnsupportedSelector("expected an index, or a name in quotation marks");
 
         // An index from the end needs a pass that counts the elements.
-        PassCount += digits[0] == '-' ? 2 : 0;
+        AddPasses(digits[0] == '-' ? 2 : 0);
         return long.TryParse(digits, CultureInfo.InvariantCulture, out var index) && index is >= -MaxIndex and <= MaxIndex
             ? index
             : throw Error("the index is too large", start);
@@ -227,6 +237,15 @@ internal sealed partial class FilterParser(string text)
         catch (Exception failure) when (failure is JsonException or InvalidOperationException or ArgumentException)
         {
             throw Error("the string has a control character, an invalid escape or an unpaired surrogate", start);
+        }
+    }
+
+    private void AddPasses(double count)
+    {
+        _passCount += count;
+        if (_passCount > MaxPassCount)
+        {
+            throw Error("the filter is too costly. Use fewer nested filters, tests inside them, negative indexes and comparisons of paths");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -105,6 +106,12 @@ internal readonly ref struct JsonOperand(JsonValueKind kind, ReadOnlySpan<byte> 
     /// <summary>Rounding keeps the order, so only numbers with the same double need their digits compared, as large IDs do.</summary>
     private static int CompareNumbers(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
+        if (Utf8Parser.TryParse(left, out long whole, out var used) && used == left.Length
+            && Utf8Parser.TryParse(right, out long otherWhole, out used) && used == right.Length)
+        {
+            return whole.CompareTo(otherWhole);
+        }
+
         var order = ParseDouble(left).CompareTo(ParseDouble(right));
         if (order != 0)
         {

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using DaprDynamo.Client.Filters;
@@ -65,6 +66,23 @@ public sealed class FilterTranslatorTests
         Assert.All(predicates, predicate => Assert.Throws<NotSupportedException>(() => FilterTranslator.Translate(predicate, values)));
     }
 
+    [Theory]
+    [InlineData("{}", true)]
+    [InlineData("""{"inner":{}}""", false)]
+    [InlineData("""{"inner":null}""", false)]
+    [InlineData("""{"inner":{"size":9}}""", true)]
+    public void Member_of_an_omitted_object_has_the_value_that_a_read_gives_it(string json, bool isNine)
+    {
+        var values = ValueJson.For(new(JsonSerializerDefaults.Web));
+
+        Assert.Equal(isNine, Matches(x => x.Inner.Size == 9));
+        Assert.Equal(json == """{"inner":{}}""", Matches(x => x.Inner.Size < 3));
+        Assert.Throws<NotSupportedException>(() => Matches(x => x.Sizes.Contains(1)));
+
+        bool Matches(Expression<Func<Initialized, bool>> predicate) =>
+            ValueFilter.Parse(FilterTranslator.Translate(predicate, values)).Matches(Encoding.UTF8.GetBytes(json));
+    }
+
     private T Pick<T>(params T[] items) => items[_random.Next(items.Length)];
 
     private Item NextItem() => new()
@@ -114,6 +132,13 @@ public sealed class FilterTranslatorTests
     }
 
     internal sealed record Part(int Size);
+
+    internal sealed record Initialized
+    {
+        public Part Inner { get; init; } = new(9);
+
+        public List<int> Sizes { get; init; } = [1];
+    }
 
     internal sealed record Item
     {

@@ -80,6 +80,11 @@ public sealed class ValueFilterTests
         Assert.Throws<FormatException>(() => ValueFilter.Parse(Nested(ValueFilter.MaxDepth + 1)));
         Assert.Throws<FormatException>(() => ValueFilter.Parse("@".PadRight(KeyApi.MaxFilterSizeBytes + 1)));
         Assert.Throws<FormatException>(() => ValueFilter.Parse("@" + string.Concat(Enumerable.Repeat(".a", 65))));
+        Assert.True(ValueFilter.Parse(Alternatives(400)).Matches("1"u8));
+        Assert.True(ValueFilter.Parse($"@[?{Alternatives(29)}]").Matches("[1]"u8));
+        Assert.Throws<FormatException>(() => ValueFilter.Parse($"@[?{Alternatives(30)}]"));
+
+        static string Alternatives(int count) => string.Join("||", Enumerable.Repeat("@==1", count));
 
         static string Nested(int depth) => $"{new('(', depth)}@{new(')', depth)}";
     }

@@ -115,6 +115,11 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
             writer.WriteString("changesFrom", changesFrom);
         }
 
+        if (request.Filter is not null)
+        {
+            writer.WriteBoolean("filtered", true);
+        }
+
         if (request.Range is { IsPlainPrefix: false } range)
         {
             writer.WritePropertyName("range");
