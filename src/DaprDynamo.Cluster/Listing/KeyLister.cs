@@ -29,6 +29,9 @@ internal sealed class KeyLister(
 
     private static readonly PeerFailure TimedOut = new(PeerFailureKind.Overloaded, "The node could not scan its partitions in time.");
 
+    // Filters take turns, so that they never occupy all of the threads that other reads need.
+    private readonly AsyncSerializer _filterTurns = new();
+
     internal async Task<PeerResponse> ListAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
         if (request.Limit is < 1 or > MaxKeysPerPage || request.Partitions.Any(partition => partition < 0 || partition >= space.Count))
@@ -83,20 +86,26 @@ internal sealed class KeyLister(
         var partialPageDeadline = Deadline.After(deadline.Remaining(time) / 2, time);
         var matching = ImmutableArray.CreateBuilder<ListedKey>();
         var (work, keyCount) = (0L, 0);
+        Key? lastEvaluated = null;
 
         // A filter that most values meet needs hardly more keys than the page has, so the scans start small.
         var scan = request;
         while (true)
         {
-            var response = await ScanAsync(scan, keyCount == 0 ? deadline : partialPageDeadline, cancellationToken);
+            var response = await ScanAsync(scan, NextDeadline(), cancellationToken);
             if (response is not KeysListed candidates)
             {
-                return keyCount == 0 ? response : new KeysListed(matching.DrainToImmutable(), scan.Range.After);
+                return EndEarly(response);
             }
 
             foreach (var part in SplitByWork(candidates.Keys, filter))
             {
-                var matches = await records.MatchAsync(part.ConvertAll(static listed => listed.Key), filter, cancellationToken);
+                if (await MatchAsync(part, filter, NextDeadline(), cancellationToken) is not { } matches)
+                {
+                    return EndEarly(TimedOut);
+                }
+
+                lastEvaluated = part[^1].Key;
                 undecidedKeys.AddRange(part.Where((_, index) => matches[index] is null).Select(static listed => listed.Key));
                 matching.AddRange(part.Where((_, index) => matches[index] == true).Take(request.Limit - matching.Count));
                 if (matching.Count == request.Limit)
@@ -108,7 +117,7 @@ internal sealed class KeyLister(
                 keyCount += part.Count;
                 if (work >= MaxFilterWorkPerPage || keyCount >= MaxFilteredKeysPerPage || partialPageDeadline.HasPassed(time))
                 {
-                    return new KeysListed(matching.DrainToImmutable(), part[^1].Key);
+                    return new KeysListed(matching.DrainToImmutable(), lastEvaluated);
                 }
             }
 
@@ -121,7 +130,19 @@ internal sealed class KeyLister(
             var rest = scan.Range.ContinueAfter(candidates.Keys[^1].Key);
             scan = scan with { Range = rest, Limit = Math.Min(4 * scan.Limit, MaxKeysPerPage) };
         }
+
+        // The first step may take all the time, because there is nothing to return without it.
+        Deadline NextDeadline() => lastEvaluated is null ? deadline : partialPageDeadline;
+
+        PeerResponse EndEarly(PeerResponse failure) =>
+            lastEvaluated is null ? failure : new KeysListed(matching.DrainToImmutable(), lastEvaluated);
     }
+
+    /// <returns>Null if the deadline has passed before it was this filter's turn.</returns>
+    private Task<bool?[]?> MatchAsync(List<ListedKey> keys, ValueFilter filter, Deadline deadline, CancellationToken cancellationToken) =>
+        _filterTurns.RunAsync(async () => deadline.HasPassed(time)
+            ? null
+            : await records.MatchAsync(keys.ConvertAll(static listed => listed.Key), filter, cancellationToken));
 
     private static long WorkOf(ListedKey listed, ValueFilter filter) => listed.SizeBytes * filter.PassCount;
 

@@ -103,8 +103,9 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ScanKeysAsync(query, cancellationToken), disk.ReadActivity);
 
+    /// <summary>Is not monitored, because a costly filter would look like a stalled disk.</summary>
     public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
-        TrackDiskHealth(store.MatchAsync(keys, filter, cancellationToken), disk.ReadActivity);
+        store.MatchAsync(keys, filter, cancellationToken);
 
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);

@@ -13,7 +13,7 @@ internal sealed partial class FilterParser(string text)
 {
     private const int MaxPathLength = 64;
 
-    // One value is evaluated without interruption, so its worst case must stay well below the time after which a disk counts as stalled.
+    // One value is evaluated without interruption, so its worst case must fit within the time limit of a request.
     private const int MaxPassCount = 32;
 
     // A comparison with a literal outside nested filters reads only one token, which is seldom large.
