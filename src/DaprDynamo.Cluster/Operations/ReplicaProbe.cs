@@ -46,8 +46,8 @@ internal sealed class ReplicaProbe(NodeContext node, FailureDetector detector, R
         var silentIds = HasEnoughResponses() ? [] : proposerIds.RemoveAll(HasEnded);
         return silentIds.Length < proposerIds.Length ? operation with { SilentIds = silentIds } : operation;
 
-        // A ping that fails for good makes its replica suspect, and so has served its purpose too.
-        bool HasEnded(string nodeId) => pings.GetValueOrDefault(nodeId)?.IsCompleted != false;
+        // A response to any other request counts too. So does a ping that fails for good, because it makes its replica suspect.
+        bool HasEnded(string nodeId) => pings.GetValueOrDefault(nodeId)?.IsCompleted != false || HasResponded(nodeId);
 
         bool HasEnoughResponses() => HasEnded(proposerIds[0])
             && (!needsMajority || proposerIds.Count(HasEnded) >= Math.Min(proposerIds.Length, Majority.Of(operation.ReplicaCount)));
