@@ -12,8 +12,11 @@ internal sealed class StaleSignInForm(RequestDelegate next, IAntiforgery antifor
     /// <summary>The value of <see cref="SignInPaths.FailureParameter"/> with which the form is shown again.</summary>
     internal const string Failure = "FormExpired";
 
-    public Task InvokeAsync(HttpContext context) =>
-        HttpMethods.IsPost(context.Request.Method) && context.Request.Path == SignInPaths.SignIn ? CheckAsync(context) : next(context);
+    public Task InvokeAsync(HttpContext context) => IsSignInForm(context.Request) ? CheckAsync(context) : next(context);
+
+    private static bool IsSignInForm(HttpRequest request) => HttpMethods.IsPost(request.Method)
+        && request.Path.StartsWithSegments(SignInPaths.SignIn, out var rest) && (rest.Value is null or "" or "/")
+        && request.HasFormContentType;
 
     private async Task CheckAsync(HttpContext context)
     {
