@@ -52,7 +52,8 @@ public sealed class PortalKeysTests
     {
         var handler = new ScriptedHandler(() => throw new HttpRequestException(HttpRequestError.ResponseEnded), Written);
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => PutAsync(handler));
-        Assert.Equal(Problem.WriteResponseLost.Detail, failure.Message);
+        Assert.StartsWith(Problem.WriteResponseLost.Detail, failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith("n1.", failure.Message, StringComparison.Ordinal);
         Assert.Single(handler.Hosts);
     }
 

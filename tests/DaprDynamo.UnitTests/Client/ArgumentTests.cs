@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Client;
@@ -25,6 +26,7 @@ public sealed class ArgumentTests
         ["siblings"] = new SiblingValue<int>[] { new(1) },
         ["consistency"] = ReadConsistency.Strong,
         ["resolve"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
+        ["predicate"] = (Expression<Func<int, bool>>)(value => value > 0),
         ["merge"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
     };
 

@@ -132,6 +132,7 @@ public class PeerMessageTests
             {
                 Versions = Record,
                 Responders = ["a", "b"],
+                UnresponsiveIds = ["c"],
                 RequiredResponses = 2,
                 ReplicaCount = 3,
             }),
@@ -167,9 +168,10 @@ public class PeerMessageTests
             var result = (OperationResult)Assert.IsType<OperationCoordinated>(received).Result;
             Assert.Equal(expected.Versions, result.Versions);
             Assert.Equal(expected.Responders.AsEnumerable(), result.Responders);
+            Assert.Equal(expected.UnresponsiveIds.AsEnumerable(), result.UnresponsiveIds);
             Assert.Equal(
-                expected with { Responders = [], Versions = DottedVersionVectorSet.Empty },
-                result with { Responders = [], Versions = DottedVersionVectorSet.Empty });
+                expected with { Responders = [], UnresponsiveIds = [], Versions = DottedVersionVectorSet.Empty },
+                result with { Responders = [], UnresponsiveIds = [], Versions = DottedVersionVectorSet.Empty });
         }
         else
         {

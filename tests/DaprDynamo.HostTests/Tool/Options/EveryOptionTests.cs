@@ -107,9 +107,9 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
             }
 
             // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder, a
-            // zone or a workflow's name, because those may contain such characters.
+            // zone or a workflow's name, because those may contain such characters. A node checks the syntax of a filter.
             if (name is not ("--after" or "--prefix" or "--exclude" or "--delimiter" or "--data" or "--zone"
-                or "--app" or "--namespace" or "--id" or "--name" or "--start" or "--end"))
+                or "--app" or "--namespace" or "--id" or "--name" or "--start" or "--end" or "--filter"))
             {
                 await ShouldRejectAsync(trial, [.. valid, name, "é\n\""], name.TrimStart('-'));
             }
