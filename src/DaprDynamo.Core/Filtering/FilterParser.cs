@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -9,7 +10,8 @@ namespace DaprDynamo.Core.Filtering;
 /// Parses a <see cref="ValueFilter"/> by recursive descent. Errors name a position and the construct, but repeat no text of the filter,
 /// because they may be logged.
 /// </summary>
-internal sealed partial class FilterParser(string text)
+/// <param name="subject">What errors call the text.</param>
+internal sealed partial class FilterParser(string text, string subject = "filter")
 {
     private const int MaxPathLength = 64;
 
@@ -46,6 +48,14 @@ internal sealed partial class FilterParser(string text)
         return _position == text.Length ? new(_paths, test) : throw Error("expected an operator such as == or &&, or the end");
     }
 
+    /// <exception cref="FormatException">The text is not one singular path.</exception>
+    internal ImmutableArray<PathStep> ParseSingularPath()
+    {
+        var path = ParsePath();
+        SkipSpace();
+        return _position == text.Length ? path.Steps : throw Error("expected a name or an index, or the end");
+    }
+
     [GeneratedRegex(@"\G-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?", RegexOptions.ExplicitCapture)]
     private static partial Regex Number();
 
@@ -54,6 +64,9 @@ internal sealed partial class FilterParser(string text)
 
     [GeneratedRegex(@"\G[A-Za-z_\u0080-\uFFFF][A-Za-z0-9_\u0080-\uFFFF]*")]
     private static partial Regex Name();
+
+    private static bool IsValidLeniency(Comparable left, string symbol, Comparable right) =>
+        !left.IsLenient && (right is not { IsLenient: true, LiteralKind: JsonValueKind.String } || symbol is "==" or "!=");
 
     private FilterTest ParseOr() => ParseJunction("||", () => ParseJunction("&&", ParseBasic));
 
@@ -108,6 +121,11 @@ internal sealed partial class FilterParser(string text)
             throw Error("time() must be on both sides of a comparison", operatorAt);
         }
 
+        if (!IsValidLeniency(left, symbol, right))
+        {
+            throw Error("~ must be on the right of a comparison, and before a string only after == or !=", operatorAt);
+        }
+
         AddPasses(_isInNestedFilter || (left.Literal ?? right.Literal) is null ? 1 : PassesOfSimpleComparison);
         return new FilterTest.Comparison(left, accepted, right);
     }
@@ -130,7 +148,8 @@ internal sealed partial class FilterParser(string text)
         var start = _position;
         return Next switch
         {
-            '@' => new(ParsePath().Slot),
+            '@' when ParsePath() is var path => new(path.Slot) { Steps = path.Steps },
+            '~' => ParseLenientLiteral(),
             '$' => throw Error("the root identifier $ is not supported. Use @ for the value"),
             '\'' or '"' => new(Slot: 0, JsonValueKind.String, ParseString()),
             _ when Take(Number()) is { } number => Literal(JsonValueKind.Number, number),
@@ -148,6 +167,14 @@ internal sealed partial class FilterParser(string text)
         };
 
         static Comparable Literal(JsonValueKind kind, string json) => new(Slot: 0, kind, Encoding.ASCII.GetBytes(json));
+    }
+
+    private Comparable ParseLenientLiteral()
+    {
+        _position++;
+        return Next is '\'' or '"' or '-' or (>= '0' and <= '9')
+            ? ParseComparable() with { IsLenient = true }
+            : throw Error("expected a string or a number after ~");
     }
 
     private Comparable ParseTimeArgument()
@@ -175,7 +202,8 @@ internal sealed partial class FilterParser(string text)
             var end = _position;
             if (TrySkip("."))
             {
-                path = path.Enter(Encoding.UTF8.GetBytes(Take(Name()) ?? throw UnsupportedSelector("expected a name")));
+                var name = Take(Name()) ?? throw UnsupportedSelector("expected a name");
+                path = Enter(path, Encoding.UTF8.GetBytes(name), ignoresCase: false);
             }
             else if (TrySkip("[") && !TrySkip("?"))
             {
@@ -193,9 +221,17 @@ internal sealed partial class FilterParser(string text)
 
     private PathTree.Node ParseSelector(PathTree.Node parent)
     {
-        var selected = Next is '\'' or '"' ? parent.Enter(ParseString()) : parent.Enter(ParseIndex());
+        var ignoresCase = TrySkip("~");
+        var selected = Next switch
+        {
+            '\'' or '"' => Enter(parent, ParseString(), ignoresCase),
+            _ => ignoresCase ? throw Error("expected a name in quotation marks after ~") : parent.Enter(ParseIndex()),
+        };
         return TrySkip("]") ? selected : throw UnsupportedSelector("expected ]");
     }
+
+    private PathTree.Node Enter(PathTree.Node parent, byte[] name, bool ignoresCase) =>
+        parent.Enter(name, ignoresCase) ?? throw Error("a name is used both with and without ~");
 
     private long ParseIndex()
     {
@@ -292,5 +328,5 @@ internal sealed partial class FilterParser(string text)
     });
 
     private FormatException Error(string reason, int? at = null) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"The filter is not valid at character {(at ?? _position) + 1}: {reason}."));
+        new(string.Create(CultureInfo.InvariantCulture, $"The {subject} is not valid at character {(at ?? _position) + 1}: {reason}."));
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
@@ -25,6 +26,8 @@ internal readonly ref struct JsonOperand(JsonValueKind kind, ReadOnlySpan<byte> 
 
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = 256 };
 
+    private static readonly SearchValues<byte> NumberCharacters = SearchValues.Create("0123456789+-.eE"u8);
+
     internal JsonValueKind Kind { get; } = kind;
 
     /// <summary>The text of a string, without quotation marks or escapes; otherwise the JSON.</summary>
@@ -46,19 +49,41 @@ internal readonly ref struct JsonOperand(JsonValueKind kind, ReadOnlySpan<byte> 
         _ => new(JsonValueKind.Number, json),
     };
 
-    /// <summary>Returns the text of the reader's string. One with an unpaired surrogate has no UTF-8, and stays as it is written.</summary>
-    internal static ReadOnlySpan<byte> Unescape(Utf8JsonReader reader)
+    /// <summary>Returns the name of the member at which a reader is, without escapes.</summary>
+    internal static ReadOnlySpan<byte> NameAt(scoped ref Utf8JsonReader reader) =>
+        reader.ValueIsEscaped ? Unescape(reader) : reader.ValueSpan;
+
+    /// <summary>Compares UTF-8 as <see cref="StringComparison.OrdinalIgnoreCase"/> does, by which .NET's serializer finds names.</summary>
+    /// <param name="known">A text of a filter, which limits the work.</param>
+    internal static bool AreEqualIgnoringCase(ReadOnlySpan<byte> known, ReadOnlySpan<byte> other)
     {
-        var text = new byte[reader.ValueSpan.Length];
-        try
+        // No character outside ASCII equals one inside it, and the other case of a character is never twice as long.
+        if (other.Length > 2 * known.Length || Ascii.IsValid(known))
         {
-            return text.AsSpan(0, reader.CopyString(text));
+            return Ascii.EqualsIgnoreCase(known, other);
         }
-        catch (InvalidOperationException)
-        {
-            return reader.ValueSpan;
-        }
+
+        Span<char> left = stackalloc char[known.Length];
+        Span<char> right = stackalloc char[other.Length];
+        return left[..Encoding.UTF8.GetChars(known, left)].Equals(
+            right[..Encoding.UTF8.GetChars(other, right)], StringComparison.OrdinalIgnoreCase);
     }
+
+    /// <summary>Writes a number as <c>Sign × 0.Digits × 10^Exponent</c>, without leading or trailing zeros.</summary>
+    internal static (int Sign, string Digits, double Exponent) Normalize(ReadOnlySpan<byte> number)
+    {
+        var exponentAt = number.IndexOfAny("eE"u8);
+        var parts = Encoding.ASCII.GetString(exponentAt < 0 ? number : number[..exponentAt]).TrimStart('-', '+').Split('.');
+        var digits = string.Concat(parts).TrimStart('0');
+        var fractionLength = parts is [_, var fraction] ? fraction.Length : 0;
+        var written = exponentAt < 0 ? 0 : ParseDouble(number[(exponentAt + 1)..]);
+        var sign = number[0] == '-' ? -1 : 1;
+        return (digits.Length == 0 ? 0 : sign, digits.TrimEnd('0'), written + digits.Length - fractionLength);
+    }
+
+    /// <summary>Turns a string such as <c>"5"</c> or <c>"+05.0"</c> into a number. Anything else stays as it is.</summary>
+    internal JsonOperand ToNumberIfNumeric() => Kind == JsonValueKind.String && !Content.ContainsAnyExcept(NumberCharacters)
+        && double.TryParse(Content, NumberStyles.Float, CultureInfo.InvariantCulture, out _) ? new(JsonValueKind.Number, Content) : this;
 
     /// <summary>Parses an RFC 3339 string. Anything else counts as missing, including a time without an offset.</summary>
     internal JsonOperand ToInstant()
@@ -88,6 +113,27 @@ internal readonly ref struct JsonOperand(JsonValueKind kind, ReadOnlySpan<byte> 
         JsonValueKind.Number => RelationOf(CompareNumbers(Content, other.Content)),
         _ => AreDeeplyEqual(Content, other.Content) ? Relation.Equal : Relation.Unordered,
     };
+
+    /// <summary>Compares with a literal that is marked with <c>~</c>.</summary>
+    internal Relation LenientRelationTo(JsonOperand literal) => literal.Kind switch
+    {
+        JsonValueKind.Number => ToNumberIfNumeric().RelationTo(literal),
+        _ => Kind == JsonValueKind.String && AreEqualIgnoringCase(literal.Content, Content) ? Relation.Equal : Relation.Unordered,
+    };
+
+    /// <summary>Returns the text of the reader's string. One with an unpaired surrogate has no UTF-8, and stays as it is written.</summary>
+    private static ReadOnlySpan<byte> Unescape(Utf8JsonReader reader)
+    {
+        var text = new byte[reader.ValueSpan.Length];
+        try
+        {
+            return text.AsSpan(0, reader.CopyString(text));
+        }
+        catch (InvalidOperationException)
+        {
+            return reader.ValueSpan;
+        }
+    }
 
     private static Utf8JsonReader ReaderOf(ReadOnlySpan<byte> json)
     {
@@ -130,18 +176,6 @@ internal readonly ref struct JsonOperand(JsonValueKind kind, ReadOnlySpan<byte> 
     }
 
     private static double ParseDouble(ReadOnlySpan<byte> number) => double.Parse(number, NumberStyles.Float, CultureInfo.InvariantCulture);
-
-    /// <summary>Writes a number as <c>Sign × 0.Digits × 10^Exponent</c>, without leading or trailing zeros.</summary>
-    private static (int Sign, string Digits, double Exponent) Normalize(ReadOnlySpan<byte> number)
-    {
-        var exponentAt = number.IndexOfAny("eE"u8);
-        var parts = Encoding.ASCII.GetString(exponentAt < 0 ? number : number[..exponentAt]).TrimStart('-').Split('.');
-        var digits = string.Concat(parts).TrimStart('0');
-        var fractionLength = parts is [_, var fraction] ? fraction.Length : 0;
-        var written = exponentAt < 0 ? 0 : ParseDouble(number[(exponentAt + 1)..]);
-        var sign = number[0] == '-' ? -1 : 1;
-        return (digits.Length == 0 ? 0 : sign, digits.TrimEnd('0'), written + digits.Length - fractionLength);
-    }
 
     private static bool AreDeeplyEqual(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 
 namespace DaprDynamo.Core.Filtering;
@@ -11,12 +12,24 @@ internal sealed class PathTree
     // The reader's depth costs one bit for each level. The depth of the recursion is limited by the paths.
     internal static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = int.MaxValue };
 
-    internal PathTree() => Root = new(this);
+    internal PathTree() => Root = new(this, []);
 
     /// <summary>The path <c>@</c>.</summary>
     internal Node Root { get; }
 
     internal int SlotCount { get; private set; }
+
+    /// <param name="reader">At the start of an array.</param>
+    internal static int CountElements(Utf8JsonReader reader)
+    {
+        var count = 0;
+        for (; reader.Read() && reader.TokenType != JsonTokenType.EndArray; count++)
+        {
+            reader.Skip();
+        }
+
+        return count;
+    }
 
     /// <summary>Fills the slots. That of a path which selects nothing stays empty.</summary>
     /// <exception cref="JsonException">The bytes are not one JSON value.</exception>
@@ -31,22 +44,30 @@ internal sealed class PathTree
     }
 
     /// <summary>One path.</summary>
-    internal sealed class Node(PathTree tree)
+    internal sealed class Node(PathTree tree, ImmutableArray<PathStep> steps)
     {
-        private readonly List<(byte[] Name, Node Node)> _members = [];
+        private readonly List<(byte[] Name, bool IgnoresCase, Node Node)> _members = [];
         private readonly List<(long Index, Node Node)> _elements = [];
 
         internal int Slot { get; } = tree.SlotCount++;
 
+        internal ImmutableArray<PathStep> Steps => steps;
+
         /// <summary>Returns the path of a member.</summary>
-        internal Node Enter(byte[] name)
+        /// <returns>Null if the name is used both with and without its case. A member would then need two passes.</returns>
+        internal Node? Enter(byte[] name, bool ignoresCase)
         {
-            if (!_members.Exists(member => member.Name.AsSpan().SequenceEqual(name)))
+            if (_members.Exists(member => member.IgnoresCase != ignoresCase && JsonOperand.AreEqualIgnoringCase(member.Name, name)))
             {
-                _members.Add((name, new(tree)));
+                return null;
             }
 
-            return FindMember(name)!;
+            if (FindMember(name) is null)
+            {
+                _members.Add((name, ignoresCase, new(tree, steps.Add(new(name)))));
+            }
+
+            return FindMember(name);
         }
 
         /// <summary>Returns the path of an element. A negative index counts from the end.</summary>
@@ -54,7 +75,7 @@ internal sealed class PathTree
         {
             if (FindElement(index) is null)
             {
-                _elements.Add((index, new(tree)));
+                _elements.Add((index, new(tree, steps.Add(new(Name: null, index)))));
             }
 
             return FindElement(index)!;
@@ -86,22 +107,11 @@ internal sealed class PathTree
             slots[Slot] = start..(int)reader.BytesConsumed;
         }
 
-        private static int CountElements(Utf8JsonReader reader)
-        {
-            var count = 0;
-            for (; reader.Read() && reader.TokenType != JsonTokenType.EndArray; count++)
-            {
-                reader.Skip();
-            }
-
-            return count;
-        }
-
         private void LocateMembers(ref Utf8JsonReader reader, scoped Span<Range> slots)
         {
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                var member = FindMember(reader.ValueIsEscaped ? JsonOperand.Unescape(reader) : reader.ValueSpan);
+                var member = FindMember(JsonOperand.NameAt(ref reader));
                 reader.Read();
                 member?.Locate(ref reader, slots);
                 reader.Skip();
@@ -128,7 +138,7 @@ internal sealed class PathTree
         {
             foreach (var member in _members)
             {
-                if (name.SequenceEqual(member.Name))
+                if (member.IgnoresCase ? JsonOperand.AreEqualIgnoringCase(member.Name, name) : name.SequenceEqual(member.Name))
                 {
                     return member.Node;
                 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Core.Versioning;
@@ -18,6 +19,9 @@ public sealed class ValueFilter
     /// <summary>How deeply parentheses and filters may be nested.</summary>
     public const int MaxDepth = 16;
 
+    // An index reads the keys of each term separately.
+    private const int MaxRequiredTerms = 16;
+
     private readonly FilterScope _root;
 
     private ValueFilter(string text, FilterScope root, int passCount) => (Text, _root, PassCount) = (text, root, passCount);
@@ -27,6 +31,10 @@ public sealed class ValueFilter
 
     /// <summary>How often an evaluation may read each byte of a value, which lets a scan bound its work.</summary>
     public int PassCount { get; }
+
+    /// <summary>The first path whose index could serve the filter; null if none could.</summary>
+    public IndexedPath? IndexablePath => _root.Test.EqualityPaths.Select(static steps => new IndexedPath(steps)).Distinct()
+        .FirstOrDefault(path => !RequiredTerms(path).IsEmpty);
 
     // The state store wraps every value that is not compact JSON in this.
     private static ReadOnlySpan<byte> DaprEnvelopeStart => "data:application/vnd.daprdynamo.state;base64,"u8;
@@ -73,7 +81,18 @@ public sealed class ValueFilter
         }
     }
 
-    private static ReadOnlySpan<byte> WithoutDaprEnvelope(ReadOnlySpan<byte> value)
+    /// <summary>
+    /// Returns up to 16 distinct terms, of which every matching value has at least one. They come from an equality with a literal that the
+    /// whole filter requires, or from alternatives of such equalities.
+    /// </summary>
+    /// <returns>No terms if an index on the path cannot serve the filter.</returns>
+    public ImmutableArray<long> RequiredTerms(IndexedPath path)
+    {
+        ArgumentNullException.ThrowIfNull(path);
+        return _root.Test.RequiredTerms(path) is { Length: <= MaxRequiredTerms } terms ? terms : [];
+    }
+
+    internal static ReadOnlySpan<byte> WithoutDaprEnvelope(ReadOnlySpan<byte> value)
     {
         var text = value is [(byte)'"', .., (byte)'"'] ? JsonOperand.Of(value).Content : [];
         if (!text.StartsWith(DaprEnvelopeStart))

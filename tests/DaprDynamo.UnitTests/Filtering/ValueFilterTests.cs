@@ -36,6 +36,10 @@ public sealed class ValueFilterTests
     [InlineData("time(@) == time('2030-01-31t12:00:00.50z')", "\"2030-01-31T13:00:00.5\\u002B01:00\"", true)]
     [InlineData("time(@) < time('2030-01-31T12:00:00.5Z')", "\"2030-01-31T12:00:00Z\"", true)]
     [InlineData("time(@) < time('2030-01-31T12:00:00Z')", "\"2020-01-31T12:00:00\"", false)]
+    [InlineData("@[~'größe'].n == 2", """{"größe":{"n":1},"GRÖßE":{"n":2,"N":3}}""", true)]
+    [InlineData("@[~'s'] || @.n", """{"ſ":1,"N":1}""", false)]
+    [InlineData("@[0] == ~5 && @[1] > ~-1 && @[2] != ~5 && @[3] != ~0", """["+05.0",".5"," 5",""]""", true)]
+    [InlineData("@[0] == ~'aÄ' && @[1] != ~'5'", """["Aä",5]""", true)]
     public void Value_matches_by_the_rules_of_JSONPath(string filter, string json, bool isMatch) =>
         Assert.Equal(isMatch, ValueFilter.Parse(filter).Matches(Encoding.UTF8.GetBytes(json)));
 
@@ -64,6 +68,11 @@ public sealed class ValueFilterTests
     [InlineData("length(@) > 1", 1, "length()")]
     [InlineData("time(@) < '2030-01-31T12:00:00Z'", 9, "both sides")]
     [InlineData("time(@) < time('2030-01-31')", 16, "offset")]
+    [InlineData("@.a < ~'x'", 5, "~")]
+    [InlineData("~1 == @.a", 4, "~")]
+    [InlineData("@.a == ~true", 9, "after ~")]
+    [InlineData("@[~0]", 4, "after ~")]
+    [InlineData("@.a && @[~'A']", 14, "with and without")]
     public void Error_names_the_position_and_the_construct(string filter, int position, string construct)
     {
         var message = Assert.Throws<FormatException>(() => ValueFilter.Parse(filter)).Message;
@@ -95,7 +104,7 @@ public sealed class ValueFilterTests
         string[] tokens =
         [
             "@", "@", "@.a", "@[0]", "@[-1]", ".", "[", "]", "[?", "(", ")", "!", "&&", "||", "==", "==", "<", " ", "'", "\"", "\\", "'a'",
-            "1", "-", "e", "1e99999999999", "null", "time(", "time(@)", "\\u", "\uD800", "\0", "ä",
+            "1", "-", "e", "1e99999999999", "null", "time(", "time(@)", "\\u", "\uD800", "\0", "ä", "~", "@[~'a']",
         ];
         string[] values = ["1", "-1e99999999999", "\"a\"", "\"\\uDC00Z\"", "[[1],[1e99999999999]]", """{"a":{"a":"é+01:00"}}""", "", "{"];
         var (random, validCount) = (new Random(TestSeed.Value), 0);
