@@ -35,7 +35,8 @@ internal sealed class PeerRequestHandler(
     ReplicaMaintenance maintenance,
     ReadinessMonitor readiness,
     LargeMessageCheck largeMessages,
-    ProcessGate processes) : IPeerRequestHandler
+    ProcessGate processes,
+    ClusterIndexes indexes) : IPeerRequestHandler
 {
     /// <inheritdoc/>
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => request switch
@@ -122,7 +123,13 @@ internal sealed class PeerRequestHandler(
         largeMessages.RequestTest(ping.LostSizeBytes);
         var health = readiness.CreateHealthReportFor(ping.SenderId);
         var bulletin = reports.Reporter?.ReadBulletin();
-        var pong = ring.HeartbeatResponse with { Health = health, Bulletin = bulletin, PaddingSizeBytes = ping.PaddingSizeBytes };
+        var pong = ring.HeartbeatResponse with
+        {
+            Health = health,
+            Bulletin = bulletin,
+            PaddingSizeBytes = ping.PaddingSizeBytes,
+            IndexDigest = indexes.Digest,
+        };
         return watermarks.ExchangeWatermarks(ping, pong);
     }
 
@@ -155,6 +162,7 @@ internal sealed class PeerRequestHandler(
                 ReadProblems => await reports.ReadOwnProblemsAsync(),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),
+                SyncIndexes sync => await indexes.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),
                 WithdrawChange => ring.Leases.Release(request.SenderId),
                 BeginRebalance => await ring.Coordinator.BeginRebalanceAsync(),

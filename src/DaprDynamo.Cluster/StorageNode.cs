@@ -37,7 +37,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private Task _runningLoops = Task.CompletedTask;
 
-    private StorageNode(NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, NodePorts ports)
+    private StorageNode(
+        NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, LocalIndexes indexes, NodePorts ports)
     {
         var random = ports.Random;
 
@@ -65,9 +66,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var recovery = new NodeRecovery(node, local, peers, reapingGate, forGossip);
         var bootstrapper = new ClusterBootstrapper(node, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, replicas, peers.Statuses, recovery.Rollbacks);
+        Indexes = new ClusterIndexes(node, indexes, replicas, peers.Detector, peers.Statuses);
         _gossip = new MemberGossip(
             node, peers.Detector, peers.Statuses, peers.Claim, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
-            recovery.Watermarks, forGossip);
+            recovery.Watermarks, Indexes, forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
         var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, ring.Transfer, reapingGate, forExchanges);
         _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance);
@@ -117,7 +119,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness,
-            peers.LargeMessages, peers.Processes);
+            peers.LargeMessages, peers.Processes, Indexes);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, peers.LargeMessages, forHeartbeats);
 
@@ -141,6 +143,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             new("removed-member-monitor", _gossip.RemovedMembers.RunAsync),
             new("transaction-lock-resolver", resolver.RunAsync),
             new("seed-monitor", _gossip.Seeds.RunAsync),
+            new("indexing", indexes.RunAsync),
         ];
     }
 
@@ -152,6 +155,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
     /// <summary>Makes backups consistent.</summary>
     public BackupService Backups { get; }
+
+    /// <summary>Manages the indexes that make filters fast.</summary>
+    public ClusterIndexes Indexes { get; }
 
     /// <summary>Changes the ring and reports the node's state.</summary>
     public AdminService Admin { get; }
@@ -256,7 +262,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
         var local = new LocalState(store, records, registers, hints, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
-        var engine = new StorageNode(node, local, epochs, changeLog, ports);
+        var indexes = await LocalIndexes.OpenAsync(node, store, cancellationToken);
+        var engine = new StorageNode(node, local, epochs, changeLog, indexes, ports);
         await engine._gossip.RunLocalStartupStepsAsync();
         engine._runningLoops = Task.WhenAll(engine._namedLoops.Select(loop => engine.Loops.RunAsync(loop, engine._stopping.Token)));
         return engine;

@@ -179,6 +179,7 @@ public static class NodeHost
         services.GetRequiredService<AdminEndpoints>().Map(admin);
         services.GetRequiredService<RingChangeEndpoints>().Map(admin);
         services.GetRequiredService<LostRecordEndpoints>().Map(admin);
+        services.GetRequiredService<IndexEndpoints>().Map(admin);
         // The relay is outside the group, because the member that it calls checks the options.
         services.GetRequiredService<RelayEndpoint>().Map(routes)
             .AddEndpointFilter(clusterToken).AddEndpointFilter(services.GetRequiredService<AdminAuditFilter>());
@@ -282,6 +283,7 @@ public static class NodeHost
         services.AddSingleton<AdminEndpoints>();
         services.AddSingleton<RingChangeEndpoints>();
         services.AddSingleton<LostRecordEndpoints>();
+        services.AddSingleton<IndexEndpoints>();
         services.AddSingleton<RelayEndpoint>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(static provider => new RequestBodyReader(provider.GetRequiredService<MemoryPlan>()[MemoryUse.RequestBodies]));

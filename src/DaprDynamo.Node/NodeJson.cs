@@ -11,6 +11,7 @@ namespace DaprDynamo.Node;
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ChangeResponse))]
 [JsonSerializable(typeof(DiagnosticsResponse))]
+[JsonSerializable(typeof(IndexesResponse))]
 [JsonSerializable(typeof(KeysResponse))]
 [JsonSerializable(typeof(LostRecordsResponse))]
 [JsonSerializable(typeof(MembersResponse))]

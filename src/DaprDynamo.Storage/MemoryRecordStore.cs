@@ -130,7 +130,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         KeyScanner.Validate(query, _space);
-        return RunLocked(() => ScanKeys(query), cancellationToken);
+        return RunLocked(() => ScanValueIndex(query) ?? ScanAllKeys(query), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -180,6 +180,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
             _disposed = true;
             Array.Clear(_partitions);
             _liveKeys.Clear();
+            _valueIndexes.Clear();
             _hints.Clear();
             _metadata.Clear();
         }
@@ -197,7 +198,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static List<KeyValuePair<Key, T>> ReadPage<T>(OrderedTable<Key, T>? table, Key? after, int limit)
         where T : class => (after is null ? table?.FirstPage(limit) : table?.PageAfter(after, limit)) ?? [];
 
-    private KeyScan ScanKeys(KeyScanQuery query)
+    private KeyScan ScanAllKeys(KeyScanQuery query)
     {
         using var unexpired = _expiredRanges.BeginScan(query, index: _liveKeys);
         return KeyScanner.Scan(query, _space, unexpired.Enumerate(range => _liveKeys.Enumerate(range).Select(ToListedKey)));
@@ -222,6 +223,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
         _indexes[partition].Apply(key, before, after);
+        UpdateValueIndexes(key, before.Record, after.Record);
         _expiredRanges.OnWritten(key, CachedKeyState.Of(after.Record));
         var isLive = after.Record is { Versions.IsLive: true };
         var wasLive = before.Record is { Versions.IsLive: true };

@@ -82,7 +82,11 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     {
         var fault = _health.Fault;
         var isComparable = _totals.IsAvailable && check == KeyCheck.Full;
+        var memTables = parts.Log.MemTables;
         using var snapshot = session.Snapshot.Hold();
+
+        // A flush writes terms after the records, so the keys of every memtable that the snapshot may have seen are left out.
+        var areMemTablesKnown = parts.Log.MemTables[0] == memTables[0];
         var page = SummaryPage.Read(session.Records.ScanSummaries(partition, after, check));
         foreach (var row in page.Rows.Where(row => row.Summary is null && !parts.Log.Find(row.Key).IsRecordCached))
         {
@@ -92,6 +96,13 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
         if (isComparable && !fault.IsCompleted)
         {
             _health.GuardRead(() => SummaryVerifier.Verify(session, partition, after, page));
+        }
+
+        if (isComparable && areMemTablesKnown && !fault.IsCompleted)
+        {
+            var flushed = page.IntactRows.Select(static row => row.Key)
+                .Where(key => !memTables.Any(table => table.Find(key).IsRecordCached));
+            _health.GuardRead(() => TermVerifier.Verify(session, flushed));
         }
 
         // Without the full check, a corrupt key could lead the scan in a circle.

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
@@ -231,6 +232,11 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <inheritdoc/>
     public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
         _keyReader.MatchAsync(keys, filter, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) => new(
+        _components.DatabaseWriter.WriteAsync(
+            session => session.RunIndexingStep(wanted, _components.Maintenance.Migration.HasSpace), cancellationToken));
 
     /// <inheritdoc/>
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)

@@ -35,7 +35,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
     {
         var settings = NodeSettings.Combine(options.Settings);
         Action<IServiceCollection> addFault = services => services.AddSingleton<IStartupFilter>(_unknownOutcome);
-        _cluster = new MemoryCluster(options.NodeCount, settings, options.Log, addFault + options.ConfigureServices);
+        _cluster = new MemoryCluster(options.NodeCount, settings, options.Indexes, options.Log, addFault + options.ConfigureServices);
         _apiToken = NodeSettings.ApiTokenOf(settings);
         Nodes = [.. _cluster.Nodes.Select(node => new DaprDynamoTestNode(_cluster, node))];
         Client = CreateClient(static _ => { });
@@ -62,7 +62,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
     /// <param name="options">The number of nodes, their settings and their log; null for three nodes with the defaults.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="ArgumentException">
-    /// The number of nodes is out of range, or a setting cannot be changed or has the prefix <c>Dynamo:</c>.
+    /// The number of nodes is out of range, an index is invalid, or a setting cannot be changed or has the prefix <c>Dynamo:</c>.
     /// </exception>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is unknown or invalid.</exception>
     /// <exception cref="TimeoutException">The nodes have not become ready, or have completed no write, within a minute.</exception>
@@ -96,6 +96,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
         _unknownOutcome.Set(appliesNextWrite: null);
         await _cluster.CreateAsync(cancellationToken).ConfigureAwait(false);
         await Task.WhenAll(Nodes.Select(node => WriteProbe.WaitAsync(CreateClientOf(node), cancellationToken))).ConfigureAwait(false);
+        await _cluster.AddIndexesAsync().ConfigureAwait(false);
     }
 
     /// <summary>

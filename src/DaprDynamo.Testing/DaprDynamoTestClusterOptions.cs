@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.Admin;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.Testing;
@@ -13,6 +14,9 @@ public sealed class DaprDynamoTestClusterOptions
     /// not start if one is unknown or invalid, or concerns the nodes' IDs, addresses, discovery, storage or sources of secrets.
     /// </summary>
     public IDictionary<string, string?> Settings { get; } = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The indexes that the cluster has after its start, and after each reset. They change no result, only its speed.</summary>
+    public IList<ValueIndex> Indexes { get; } = [];
 
     /// <summary>Receives the nodes' log, line by line, on background threads. By default, the log is discarded.</summary>
     public Action<string>? Log { get; init; }

@@ -21,6 +21,7 @@ namespace DaprDynamo.Client;
 [RequiresDynamicCode(ReflectionWarning)]
 public sealed class DaprDynamoAdminClient : IDisposable
 {
+    private const string IndexesPath = "/admin/indexes";
     private const string ReflectionWarning = "The admin client deserializes responses with reflection.";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
@@ -99,6 +100,18 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// <param name="cancellationToken">Cancels the request.</param>
     public Task<ChangeResponse> AcknowledgeLostRecordsAsync(NodeAddress node, long total, CancellationToken cancellationToken = default) =>
         PostAsync(node, FormattableString.Invariant($"/admin/lost-records/acknowledge?total={total}"), cancellationToken);
+
+    /// <summary>Lists the cluster's indexes, and the members that have not built them yet.</summary>
+    public Task<IndexesResponse> ReadIndexesAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        GetAsync<IndexesResponse>(node, IndexesPath, cancellationToken);
+
+    /// <summary>Adds an index to the cluster, unless it exists. The members build it in the background.</summary>
+    public Task<ChangeResponse> AddIndexAsync(NodeAddress node, ValueIndex index, CancellationToken cancellationToken = default) =>
+        SendAsync<ChangeResponse>(node, HttpMethod.Put, PathOf(index), _timeout, cancellationToken);
+
+    /// <summary>Removes an index from the cluster. The call fails if there is no such index.</summary>
+    public Task<ChangeResponse> RemoveIndexAsync(NodeAddress node, ValueIndex index, CancellationToken cancellationToken = default) =>
+        SendAsync<ChangeResponse>(node, HttpMethod.Delete, PathOf(index), _timeout, cancellationToken);
 
     /// <summary>Gets a node's local copy of a key.</summary>
     public Task<ReplicaResponse> ReadReplicaAsync(NodeAddress node, string key, CancellationToken cancellationToken = default) =>
@@ -201,6 +214,12 @@ public sealed class DaprDynamoAdminClient : IDisposable
         var response = await SendAsync<TelemetryResponse>(node, HttpMethod.Get, path, wait + LongPollTimeoutMargin, cancellationToken)
             .ConfigureAwait(false);
         return response with { Events = [.. response.Events.Where(received => received is not UnknownEvent)] };
+    }
+
+    private static string PathOf(ValueIndex index)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        return $"{IndexesPath}?prefix={Uri.EscapeDataString(index.Prefix)}&path={Uri.EscapeDataString(index.Path)}";
     }
 
     private Task<T> GetAsync<T>(NodeAddress node, string pathAndQuery, CancellationToken cancellationToken) =>

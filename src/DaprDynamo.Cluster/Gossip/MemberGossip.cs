@@ -24,6 +24,7 @@ internal sealed class MemberGossip(
     RollbackHandler rollbacks,
     StorageGenerations generations,
     DiskWatermarkUpdater watermarks,
+    ClusterIndexes indexes,
     Random random)
 {
     /// <summary>The maximum number of members in a cluster, not counting those that have left.</summary>
@@ -127,6 +128,7 @@ internal sealed class MemberGossip(
                 await SyncWithDivergedMembersAsync(stopping);
                 await RejoinIfAllowedAsync();
                 await UpdateServingStateAsync();
+                await indexes.GossipAsync(random, stopping);
             }
 
             var jitter = 0.8 + (0.4 * random.NextDouble());

@@ -177,6 +177,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         {
             PartitionsBelowReadQuorum = [.. uncertain],
             IsClusterTimeUnknown = isTimeUnknown,
+            IsIndexed = pages.IsIndexed,
             UnreadReplicaIds = effort == ScanEffort.AllReplicas ? FindUnreadReplicas(view, pages) : [],
         };
     }

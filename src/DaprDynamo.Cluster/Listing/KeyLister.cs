@@ -87,6 +87,7 @@ internal sealed class KeyLister(
         var matching = ImmutableArray.CreateBuilder<ListedKey>();
         var (work, keyCount) = (0L, 0);
         Key? lastEvaluated = null;
+        var isIndexed = true;
 
         // A filter that most values meet needs hardly more keys than the page has, so the scans start small.
         var scan = request;
@@ -98,6 +99,7 @@ internal sealed class KeyLister(
                 return EndEarly(response);
             }
 
+            isIndexed &= candidates.IsIndexed;
             foreach (var part in SplitByWork(candidates.Keys, filter))
             {
                 if (await MatchAsync(part, filter, NextDeadline(), cancellationToken) is not { } matches)
@@ -110,21 +112,21 @@ internal sealed class KeyLister(
                 matching.AddRange(part.Where((_, index) => matches[index] == true).Take(request.Limit - matching.Count));
                 if (matching.Count == request.Limit)
                 {
-                    return new KeysListed(matching.DrainToImmutable());
+                    return PageUpTo(null);
                 }
 
                 work += part.Sum(listed => WorkOf(listed, filter));
                 keyCount += part.Count;
                 if (work >= MaxFilterWorkPerPage || keyCount >= MaxFilteredKeysPerPage || partialPageDeadline.HasPassed(time))
                 {
-                    return new KeysListed(matching.DrainToImmutable(), lastEvaluated);
+                    return PageUpTo(lastEvaluated);
                 }
             }
 
             // A scan that has stopped early has used up its own limits.
             if (candidates.Keys.Length < scan.Limit)
             {
-                return new KeysListed(matching.DrainToImmutable(), candidates.ScannedUpTo);
+                return PageUpTo(candidates.ScannedUpTo);
             }
 
             var rest = scan.Range.ContinueAfter(candidates.Keys[^1].Key);
@@ -134,8 +136,9 @@ internal sealed class KeyLister(
         // The first step may take all the time, because there is nothing to return without it.
         Deadline NextDeadline() => lastEvaluated is null ? deadline : partialPageDeadline;
 
-        PeerResponse EndEarly(PeerResponse failure) =>
-            lastEvaluated is null ? failure : new KeysListed(matching.DrainToImmutable(), lastEvaluated);
+        PeerResponse EndEarly(PeerResponse failure) => lastEvaluated is null ? failure : PageUpTo(lastEvaluated);
+
+        KeysListed PageUpTo(Key? scannedUpTo) => new(matching.DrainToImmutable(), scannedUpTo) { IsIndexed = isIndexed };
     }
 
     /// <returns>Null if the deadline has passed before it was this filter's turn.</returns>
@@ -170,32 +173,37 @@ internal sealed class KeyLister(
         var query = new KeyScanQuery(request.Partitions, request.Range, request.Limit)
         {
             MaxScannedKeys = limits.MaxKeysPerListScan,
+            Filter = request.Filter,
         };
         var listed = ImmutableArray.CreateBuilder<ListedKey>();
         var skipped = 0;
+        var isIndexed = true;
         while (true)
         {
             var scan = await ScanUntilAsync(query, isFirstScan ? deadline : partialPageDeadline, cancellationToken);
             if (scan is null)
             {
-                return isFirstScan ? TimedOut : new KeysListed(listed.DrainToImmutable(), query.Range.After);
+                return isFirstScan ? TimedOut : PageUpTo(query.Range.After);
             }
 
             isFirstScan = false;
+            isIndexed &= scan.IsIndexed;
             listed.AddRange(scan.Keys);
             skipped += scan.SkippedCount;
             if (scan.ScannedUpTo is null || listed.Count == request.Limit)
             {
-                return new KeysListed(listed.DrainToImmutable(), ScannedUpTo: null);
+                return PageUpTo(null);
             }
 
             if (partialPageDeadline.HasPassed(time) || skipped >= limits.MaxTombstonesSkippedPerPage)
             {
-                return new KeysListed(listed.DrainToImmutable(), scan.ScannedUpTo);
+                return PageUpTo(scan.ScannedUpTo);
             }
 
             query = query with { Range = query.Range.ContinueAfter(scan.ScannedUpTo), Limit = request.Limit - listed.Count };
         }
+
+        KeysListed PageUpTo(Key? scannedUpTo) => new(listed.DrainToImmutable(), scannedUpTo) { IsIndexed = isIndexed };
     }
 
     /// <summary>Runs one scan of the store, which can be slow: without its key index, a store reads from every partition.</summary>

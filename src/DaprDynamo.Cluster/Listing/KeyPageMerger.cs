@@ -20,6 +20,9 @@ internal sealed class KeyPageMerger(PartitionSpace space, ScanRange range)
     /// <summary>The key up to which every member's page is complete; null if all pages reach the end of the range.</summary>
     internal Key? LastKeyCoveredByAllPages { get; private set; }
 
+    /// <summary>Whether an index has served every member's page.</summary>
+    internal bool IsIndexed { get; private set; } = true;
+
     /// <summary>Returns the IDs of the members that have returned a page of keys for a ring partition.</summary>
     internal ImmutableArray<string> GetMembersThatListed(int partition) => _listingMembersByPartition[partition];
 
@@ -29,6 +32,7 @@ internal sealed class KeyPageMerger(PartitionSpace space, ScanRange range)
     /// <param name="page">Its response.</param>
     internal void Add(string nodeId, ListKeys request, KeysListed page)
     {
+        IsIndexed &= page.IsIndexed;
         foreach (var partition in request.Partitions)
         {
             _listingMembersByPartition[partition] = _listingMembersByPartition[partition].Add(nodeId);

@@ -27,6 +27,9 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
 
     /// <summary>The replicas that did not list one of their partitions. Only <see cref="ScanEffort.AllReplicas"/> reports any.</summary>
     public ImmutableArray<string> UnreadReplicaIds { get; init; } = [];
+
+    /// <summary>Whether an index has served the filter on every replica that responded.</summary>
+    public bool IsIndexed { get; init; }
 }
 
 /// <summary>A key that has a value, as reported by one replica.</summary>

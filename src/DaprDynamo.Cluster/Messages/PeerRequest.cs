@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages.Wire;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -160,7 +161,7 @@ public abstract record PeerRequest
                 var (start, end) = (f.OptionalKey(5, m?.Range.Start), f.OptionalKey(6, m?.Range.End));
                 return new(partitions, range with { Start = start, End = end, IsReversed = f.Flag(7, m?.Range.IsReversed) }, limit)
                 {
-                    Filter = f.OptionalText(8, m?.Filter?.Text) is { } filter ? m?.Filter ?? CoreTypeCodecs.ParseFilter(filter) : null,
+                    Filter = f.OptionalText(8, m?.Filter?.Text) is { } filter ? m?.Filter ?? CoreTypeCodecs.Parse(filter, ValueFilter.Parse) : null,
                 };
             })
             ?? VariantField(ref f, 19, m as FindCluster, (ref f, m) =>
@@ -234,7 +235,8 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 39, m as DirectWriteRequest, (ref f, m) =>
                 new(f.Key(1, m?.Key), f.RequiredRecord(2, m?.Versions), f.PeerClockReading(3, m?.ReceiverClockReading)));
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
-        request ??= VariantField(ref f, 45, m as ClaimMember, ClaimMember.ClaimFields)
+        request ??= VariantField(ref f, 44, m as SyncIndexes, SyncIndexes.IndexFields)
+            ?? VariantField(ref f, 45, m as ClaimMember, ClaimMember.ClaimFields)
             ?? throw new InvalidDataException("Unknown request from a peer.");
         var digest = f.Fixed64(46, m?.Ring.Digest);
         var previousDigest = f.Fixed64(47, m?.Ring.PreviousDigest);

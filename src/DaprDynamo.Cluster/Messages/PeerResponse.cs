@@ -72,6 +72,7 @@ public abstract record PeerResponse
             new(f.List(1, m?.Keys, ListedKeyFields), f.OptionalKey(2, m?.ScannedUpTo))
             {
                 PendingKeys = f.List(3, m?.PendingKeys, ListedKeyFields),
+                IsIndexed = f.Flag(4, m?.IsIndexed),
             })
         ?? VariantField(ref f, 15, m as ClusterNotFound, (ref f, m) =>
             new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields), f.OptionalText(3, m?.Reason)))
@@ -94,6 +95,8 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 39, m as ClaimChecked, (ref f, m) =>
             new(Rival: f.LengthDelimitedField(1, m?.Rival, ClaimMember.ProcessFields)))
         ?? VariantField(ref f, 40, m as RecordTooLarge, (ref f, m) => new(f.Number(1, m?.SizeBytes)))
+        ?? VariantField(ref f, 41, m as IndexesSynced, (ref f, m) =>
+            new(f.List(1, m?.Changes, CoreTypeCodecs.IndexChange), f.List(2, m?.Complete, CoreTypeCodecs.Index)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
@@ -157,12 +160,14 @@ public abstract record PeerResponse
         var bulletin = f.LengthDelimitedField(42, m?.Bulletin, BulletinFields);
         var padding = f.Padding(43, m?.PaddingSizeBytes);
         var startOrderTimeMs = f.Number(44, m?.StartOrderTimeMs);
+        var indexDigest = f.Fixed64(45, m?.IndexDigest);
         return m ?? pong with
         {
             Status = pong.Status with { RingDigest = ringDigest },
             Bulletin = bulletin,
             PaddingSizeBytes = padding,
             StartOrderTimeMs = startOrderTimeMs,
+            IndexDigest = indexDigest,
         };
     }
 

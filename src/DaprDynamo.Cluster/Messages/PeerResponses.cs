@@ -213,6 +213,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 
     /// <summary>The responder's watermark that the requester must receive before the responder can reap; 0 if it is not waiting.</summary>
     public ulong UrgentWatermark { get; init; }
+
+    /// <summary>The responder's <see cref="Core.Filtering.IndexCatalog.Digest"/>.</summary>
+    public ulong IndexDigest { get; init; }
 }
 
 /// <summary>The response to <see cref="FindCluster"/> from a node that has not joined a cluster either.</summary>
@@ -267,6 +270,9 @@ internal sealed record KeysListed(ImmutableArray<ListedKey> Keys, Key? ScannedUp
     /// too corrupt for a filter.
     /// </summary>
     public ImmutableArray<ListedKey> PendingKeys { get; init; } = [];
+
+    /// <summary>Whether an index has served the filter.</summary>
+    public bool IsIndexed { get; init; }
 
     /// <summary>Returns the key up to which the page is complete; null if it reaches the end of the range.</summary>
     public Key? LastCoveredKey(ListKeys request) => ScannedUpTo ?? (Keys.Length >= request.Limit ? Keys[^1].Key : null);

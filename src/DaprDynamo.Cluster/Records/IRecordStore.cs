@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
@@ -192,6 +193,12 @@ public interface IRecordStore : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>
+    /// Runs one short step of building the wanted indexes of values, or of deleting the others. Writes maintain the indexes that the store
+    /// has, also after it is reopened, and <see cref="ScanKeysAsync"/> uses those that are complete.
+    /// </summary>
+    ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken);
 
     /// <summary>
     /// Updates a hint atomically, as <see cref="ChangeAsync"/> updates a record. A corrupt hint is treated as missing, and is removed or

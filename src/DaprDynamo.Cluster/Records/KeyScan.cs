@@ -7,4 +7,8 @@ namespace DaprDynamo.Cluster.Records;
 /// <param name="Keys">The keys that match the query, in the order of its range. May be empty.</param>
 /// <param name="SkippedCount">How many other keys were scanned; see <see cref="KeyScanQuery.MaxScannedKeys"/>.</param>
 /// <param name="ScannedUpTo">The last scanned key, after which the next scan resumes; null at the end of the range.</param>
-public sealed record KeyScan(IReadOnlyList<ListedKey> Keys, int SkippedCount, Key? ScannedUpTo);
+public sealed record KeyScan(IReadOnlyList<ListedKey> Keys, int SkippedCount, Key? ScannedUpTo)
+{
+    /// <summary>Whether an index has narrowed the keys down for <see cref="KeyScanQuery.Filter"/>.</summary>
+    public bool IsIndexed { get; init; }
+}

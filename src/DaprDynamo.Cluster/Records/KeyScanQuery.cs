@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -18,6 +19,9 @@ public sealed record KeyScanQuery(ImmutableArray<int> Partitions, ScanRange Rang
 
     /// <summary>Keys whose values have all expired by this time, in Unix milliseconds, are skipped; 0 skips none.</summary>
     public long ExpiredUpToMs { get; init; }
+
+    /// <summary>Lets the store leave out the keys that an index rules out. The caller must still evaluate it on the others.</summary>
+    public ValueFilter? Filter { get; init; }
 
     /// <summary>Returns whether all values of a key have expired by <see cref="ExpiredUpToMs"/>.</summary>
     public bool HasExpired(ListedKey listed) => listed.ExpiresAtMs != 0 && listed.ExpiresAtMs <= ExpiredUpToMs;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Filtering;
@@ -106,6 +107,9 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
     /// <summary>Is not monitored, because a costly filter would look like a stalled disk.</summary>
     public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
         store.MatchAsync(keys, filter, cancellationToken);
+
+    public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) =>
+        TrackDiskHealth(store.RunIndexingStepAsync(wanted, cancellationToken), disk.NonRecordWriteActivity);
 
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);

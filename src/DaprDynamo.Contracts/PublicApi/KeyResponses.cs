@@ -93,6 +93,12 @@ public record KeyPageResponse<TKey>
 
     /// <summary>Present in a page of keys only if the node has honored <c>filter</c>.</summary>
     public bool? Filtered { get; init; }
+
+    /// <summary>With <c>filter</c>, true if every replica has used an index, and false if any had to scan all values.</summary>
+    public bool? Indexed { get; init; }
+
+    /// <summary>With <c>filter</c>, a path whose index would serve it, such as <c>@.site</c>. Absent if no index can.</summary>
+    public string? IndexablePath { get; init; }
 }
 
 /// <summary>The bounds and the direction that a node has applied to a list.</summary>

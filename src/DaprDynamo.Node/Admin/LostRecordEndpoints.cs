@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -50,7 +49,7 @@ internal sealed class LostRecordEndpoints(RunningNode running)
         }
         catch (StoreFullException)
         {
-            return new ProblemResult(new Problem(507, ProblemTypes.StoreFull, "The node's disk is full. Free some space, and try again."));
+            return new ProblemResult(Problem.DiskFull);
         }
     }
 }

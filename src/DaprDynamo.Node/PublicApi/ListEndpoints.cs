@@ -72,7 +72,14 @@ internal sealed class ListEndpoints(
     {
         var counted = await deletion.RunAsync(request, scope, RequestCaller.Describe(context), context.RequestAborted);
         scope.ReleasePermit();
-        var response = new KeyNamePageResponse { Keys = [], Count = counted.Count, Next = counted.Next?.ToString() };
+        var response = new KeyNamePageResponse
+        {
+            Keys = [],
+            Count = counted.Count,
+            Next = counted.Next?.ToString(),
+            Indexed = request.Filter is null ? null : counted.IsIndexed,
+            IndexablePath = request.Filter?.IndexablePath?.Text,
+        };
         var body = JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Context.KeyNamePageResponse);
         await RespondAsync(context, (body, counted.Problem), isLarge: false);
     }

@@ -45,6 +45,10 @@ internal static class IntegrityCheck
     public static bool HasCorruptKeyIndex(SqliteConnection connection, SqliteFile file) =>
         file.KeyIndexHealth.IsCorrupt || CountAbandonedTables(connection) > 0;
 
+    /// <summary>Lists those of the <see cref="SqliteSchema.IndexTables"/> that exist.</summary>
+    public static List<string> ListIndexTables(SqliteConnection connection) =>
+        [.. SqliteSchema.IndexTables.Intersect(ListTables(connection))];
+
     public static int CountAbandonedTables(SqliteConnection connection) => ListTables(connection).Count(IsAbandoned);
 
     private static bool IsAbandoned(string table) => table.StartsWith(AbandonedTablePrefix, StringComparison.Ordinal);

@@ -72,7 +72,7 @@ internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable re
     /// </param>
     public void Replace(IReadOnlyCollection<string> tablesWithCorruptPages)
     {
-        foreach (var table in SqliteSchema.IndexTables)
+        foreach (var table in IntegrityCheck.ListIndexTables(connection))
         {
             var abandonedName = string.Create(
                 CultureInfo.InvariantCulture, $"{IntegrityCheck.AbandonedTablePrefix}{IntegrityCheck.CountAbandonedTables(connection)}");

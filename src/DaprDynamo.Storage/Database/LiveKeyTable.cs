@@ -51,6 +51,20 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
         }
     }
 
+    /// <summary>Reads the entry of one key. It has no siblings if the key has no value.</summary>
+    /// <exception cref="InvalidDataException">A row is corrupt.</exception>
+    public ListedKey Find(Key key)
+    {
+        using var row = _selectUp.Read(key.Utf8);
+        if (row.Read() && Read(row) is var listed && listed.Key == key)
+        {
+            return listed;
+        }
+
+        VerifyRowBefore(key, isReversed: false);
+        return new(key, SiblingCount: 0, SizeBytes: 0, ChangedAtMs: 0);
+    }
+
     public void Dispose()
     {
         _selectUp.Dispose();

@@ -12,6 +12,10 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     public LiveKeyTable LiveKeys { get; } = new(connection);
 
+    public ValueIndexTable ValueIndexes { get; } = new(connection);
+
+    public TermTable Terms { get; } = new(connection);
+
     public RecordKeyMerger RecordKeys { get; } = new(connection, space);
 
     public RegisterTable Registers { get; } = new(connection, space);
@@ -30,7 +34,7 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     /// <summary>Runs SQLite's integrity check on the tables of the key index, which reads all of them.</summary>
     public List<string> ListIndexTablesWithCorruptPages() =>
-        [.. SqliteSchema.IndexTables.Where(table => IntegrityCheck.FindFault(connection, table) is not null)];
+        IntegrityCheck.ListIndexTables(connection).FindAll(table => IntegrityCheck.FindFault(connection, table) is not null);
 
     public void Dispose()
     {
@@ -40,6 +44,8 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
         Totals.Dispose();
         Records.Dispose();
         LiveKeys.Dispose();
+        ValueIndexes.Dispose();
+        Terms.Dispose();
         RecordKeys.Dispose();
         Registers.Dispose();
         Receipts.Dispose();

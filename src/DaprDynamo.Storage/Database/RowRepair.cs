@@ -15,7 +15,7 @@ namespace DaprDynamo.Storage.Database;
 /// <remarks>It runs in the database writer's transaction, and not during a flush, so that the key index matches the records.</remarks>
 internal sealed class RowRepair(
     SqliteConnection connection, SqliteFile file, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexWriter index,
-    SummaryWriter summaries)
+    SummaryWriter summaries, ValueIndexWriter valueIndexes)
 {
     private readonly bool _isIndexUsable =
         !file.KeyIndexHealth.IsCorrupt && MigrationPosition.HasLiveKeys(MigrationTable.ReadPosition(connection));
@@ -100,6 +100,7 @@ internal sealed class RowRepair(
         file.Filters.Records.Add(key.RingPosition);
         records.Put(key, record);
         summaries.Write([new(key, CachedKeyState.Of(record))]);
+        valueIndexes.Write([new(key, CachedKeyState.Of(record))]);
         if (!file.KeyIndexHealth.IsCorrupt)
         {
             index.Set(CachedKeyState.Of(record).ToListedKey(key));

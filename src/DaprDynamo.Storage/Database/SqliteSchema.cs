@@ -26,8 +26,9 @@ internal static class SqliteSchema
     public const string CreateSummaryTablesSql = SummaryTable.CreateSql + DueKeyTable.CreateSql + PartitionTotalsTable.CreateSql;
 
     /// <summary>The tables that are derived from the records and registers, and can be rebuilt from them.</summary>
+    /// <remarks>The last two exist only once the database has had an index of values.</remarks>
     public static readonly ImmutableArray<string> IndexTables =
-        [LiveKeyTable.Name, SummaryTable.Name, DueKeyTable.Name, PartitionTotalsTable.Name];
+        [LiveKeyTable.Name, SummaryTable.Name, DueKeyTable.Name, PartitionTotalsTable.Name, ValueIndexTable.Name, TermTable.Name];
 
     private const string GenerationRowName = "generation";
     private const string PartitionCountRowName = "partitions";

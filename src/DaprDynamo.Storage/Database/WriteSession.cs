@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Counts;
@@ -22,6 +24,7 @@ internal sealed class WriteSession : IWriteSession
     private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
     private readonly SummaryWriter _summaries;
+    private readonly ValueIndexWriter _valueIndexes;
     private readonly ReceiptTable _receipts;
     private readonly HintWriter _hints;
     private readonly MetadataTable _metadata;
@@ -47,6 +50,7 @@ internal sealed class WriteSession : IWriteSession
         KeyIndex = new(connection, _records, file.KeyIndexHealth);
         _registers = new(connection, space);
         _summaries = new(connection, space, _records, _registers, file.KeyIndexHealth);
+        _valueIndexes = new(connection, _records, file.KeyIndexHealth);
         _migration = new(connection, space, KeyIndex, _summaries, file.KeyIndexHealth);
         _growthLimit = new(connection, file);
         _receipts = new(connection);
@@ -188,7 +192,7 @@ internal sealed class WriteSession : IWriteSession
         _shrinker.MeasureFreePages();
     }
 
-    /// <summary>Updates the key index for those of the given entries that have or remove a record.</summary>
+    /// <summary>Updates the key index and the indexes of values for those of the given entries that have or remove a record.</summary>
     public void WriteKeyIndex(IEnumerable<KeyValuePair<Key, CachedKeyState>> keys)
     {
         if (_file.KeyIndexHealth.IsCorrupt)
@@ -207,6 +211,23 @@ internal sealed class WriteSession : IWriteSession
                 TrackWrittenBytes(key.Utf8.Length);
             }
         }
+
+        _valueIndexes.Write(keys);
+        TrackWrittenBytes(0);
+    }
+
+    /// <summary>Implements <see cref="IRecordStore.RunIndexingStepAsync"/>.</summary>
+    /// <param name="hasSpace">Whether the disk has space for more terms.</param>
+    public IndexingStep RunIndexingStep(ImmutableArray<IndexDefinition> wanted, bool hasSpace)
+    {
+        var step = _valueIndexes.RunStep(wanted, mayBuild: hasSpace && MigrationPosition.HasLiveKeys(_migration.ReadPosition()));
+        if (step.HasChanged)
+        {
+            TrackWrittenBytes(0);
+            _shrinker.MeasureFreePages();
+        }
+
+        return step;
     }
 
     /// <inheritdoc cref="GrowthLimit.ProtectReserve"/>
@@ -230,7 +251,7 @@ internal sealed class WriteSession : IWriteSession
             (areRecords ? _records.Rows : _registers.Rows).LargeValues.RebuildIndex();
         }
 
-        var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex, _summaries);
+        var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex, _summaries, _valueIndexes);
         if (areRecords)
         {
             repair.RestoreRecords(_records.Rows.ExtractMisplacedRows(firstPartition, lastPartition));
@@ -326,6 +347,7 @@ internal sealed class WriteSession : IWriteSession
         _migration.Dispose();
         _registers.Dispose();
         _summaries.Dispose();
+        _valueIndexes.Dispose();
         _receipts.Dispose();
         _hints.Dispose();
         _metadata.Dispose();

@@ -58,13 +58,43 @@ internal sealed class StoredKeyScanner(
         var deleted = new List<Key>();
         var candidates = unexpired.Enumerate(range => OverlayAll(newestFirst, session.LiveKeys.Enumerate(range), range, deleted));
         KeyScan? scan = null;
-        indexHealth.GuardRead(() => scan = KeyScanner.Scan(query, space, candidates));
+        indexHealth.GuardRead(() => scan = ScanValueIndex(session, query, newestFirst) ?? KeyScanner.Scan(query, space, candidates));
         if (scan is not null && deleted.Count >= MinDeletedKeysPerRemoval)
         {
             _ = RemoveFromIndexAsync(deleted);
         }
 
         return scan;
+    }
+
+    /// <returns>Null if no index of values serves the query.</returns>
+    private KeyScan? ScanValueIndex(ReadSession session, KeyScanQuery query, MemTable[] newestFirst)
+    {
+        if (query.Filter is null)
+        {
+            return null;
+        }
+
+        // Hold one snapshot, or the index could be removed during the scan.
+        using var snapshot = session.Snapshot.Hold();
+        var ids = session.ValueIndexes.ReadAll()
+            .Where(static index => index.State == IndexState.Complete)
+            .ToDictionary(static index => index.Definition, static index => index.Id);
+        if (IndexScan.Choose(query, ids.Keys) is not { } scan)
+        {
+            return null;
+        }
+
+        var keys = (scan with { Terms = scan.Terms.Add(TermTable.UnknownTerm) }).Enumerate(query, (term, range) => newestFirst
+            .SelectMany(table => table.ReadKeysWithTerm(scan.Index, term, range, query.Limit))
+            .Concat(session.Terms.Read(ids[scan.Index], term, range, query.Limit)));
+        return KeyScanner.Scan(query, space, keys.Select(Describe)) with { IsIndexed = true };
+
+        ListedKey Describe(Key key)
+        {
+            var logged = newestFirst.Select(table => table.Find(key)).FirstOrDefault(static state => state.IsRecordCached);
+            return logged.IsRecordCached ? logged.ToListedKey(key) : session.LiveKeys.Find(key);
+        }
     }
 
     // Scans one batch of the records table, while the index is incomplete or corrupt.

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
@@ -18,6 +19,7 @@ internal sealed class MemTable(PartitionSpace space)
     private readonly Dictionary<Key, CachedKeyState>?[] _partitions = new Dictionary<Key, CachedKeyState>?[space.Count];
     private readonly ReceiptIndex _receipts = new();
     private readonly LazySortedKeys _liveKeys = new();
+    private readonly LazyTerms _terms = new();
 
     /// <summary>The record counts of the whole store after the latest commit in this memtable; null if the memtable is empty.</summary>
     public RecordCounts? StoreRecordCounts { get; private set; }
@@ -35,6 +37,11 @@ internal sealed class MemTable(PartitionSpace space)
                 if (changed.IsRecordCached && changed.HasValue != state.HasValue)
                 {
                     _liveKeys.Set(key, changed.HasValue);
+                }
+
+                if (changed.HasValue)
+                {
+                    _terms.OnWritten(key);
                 }
 
                 state = changed.OverlayOn(state);
@@ -55,6 +62,10 @@ internal sealed class MemTable(PartitionSpace space)
 
     /// <summary>Enumerates the keys that have a value in this memtable; see <see cref="LazySortedKeys.Enumerate"/>.</summary>
     public IEnumerable<Key> EnumerateLiveKeys(ScanRange range) => _liveKeys.Enumerate(range);
+
+    /// <summary>Returns the first keys of a range that have, or have had, a term in this memtable.</summary>
+    public List<Key> ReadKeysWithTerm(IndexDefinition index, long term, ScanRange range, int limit) =>
+        _terms.Read(this, index, term, range, limit);
 
     /// <summary>
     /// Copies this memtable's entries for a partition into <paramref name="keys"/>, where they override older entries. Copies only keys

@@ -48,6 +48,12 @@ internal sealed class LayoutMigration(
     /// <summary>Whether listings can use the key index. It turns false before any write skips the index. Thread-safe.</summary>
     public bool HasLiveKeys => MigrationPosition.HasLiveKeys(Position);
 
+    /// <summary>
+    /// Whether the disk has space for building an index. The unused space within the file counts too: a file with corrupt index pages
+    /// cannot shrink, so deletes never free its disk. Thread-safe.
+    /// </summary>
+    public bool HasSpace => file.FreeSizeBytes + file.UnusedSizeBytes is null or >= MinFreeSizeBytes;
+
     /// <summary>Whether large values have left their rows. Thread-safe.</summary>
     public bool HasMovedLargeValues => Position is null or { Stage: >= MigrationStage.BuildKeyIndex };
 
@@ -127,8 +133,7 @@ internal sealed class LayoutMigration(
     /// <returns>The time to wait before the next step.</returns>
     private async Task<TimeSpan> RunStepAsync(MigrationPosition position)
     {
-        // Count the unused space within the file too. A file with corrupt index pages cannot shrink, so deletes never free its disk.
-        if (file.FreeSizeBytes + file.UnusedSizeBytes < MinFreeSizeBytes)
+        if (!HasSpace)
         {
             Pause(string.Create(
                 CultureInfo.InvariantCulture, $"The migration continues when {MinFreeSizeBytes >> 20} MiB of disk space are free."));

@@ -7,6 +7,8 @@ internal sealed class SortedKeys
 {
     private readonly SortedSet<Key> _keys = [];
 
+    public bool IsEmpty => _keys.Count == 0;
+
     /// <summary>Adds or removes a key.</summary>
     public void Set(Key key, bool isMember) => _ = isMember ? _keys.Add(key) : _keys.Remove(key);
 

@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Filtering;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,15 +22,20 @@ internal sealed class MemoryCluster : IAsyncDisposable
     private readonly SemaphoreSlim _changeLock = new(1, 1);
     private readonly AdvancingClock _clock = new();
     private readonly InProcessNodeOptions _shared;
+    private readonly IndexDefinition[] _indexes;
     private bool _isDisposed;
 
     /// <param name="nodeCount">The number of nodes.</param>
     /// <param name="settings">The configuration of every node.</param>
+    /// <param name="indexes">The indexes that <see cref="AddIndexesAsync"/> adds.</param>
     /// <param name="log">Receives the nodes' log lines; null to discard them.</param>
     /// <param name="configureServices">Adds services to every node.</param>
     internal MemoryCluster(
-        int nodeCount, IReadOnlyDictionary<string, string?> settings, Action<string>? log, Action<IServiceCollection> configureServices)
+        int nodeCount, IReadOnlyDictionary<string, string?> settings, IEnumerable<ValueIndex> indexes, Action<string>? log,
+        Action<IServiceCollection> configureServices)
     {
+        _indexes = [.. indexes.Select(Parse).Distinct()];
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(_indexes.Length, IndexCatalog.MaxIndexCount, nameof(indexes));
         Nodes = [.. Enumerable.Range(1, nodeCount).Select(static number => new MemoryNode(FormattableString.Invariant($"node-{number}")))];
         _shared = new InProcessNodeOptions
         {
@@ -64,6 +72,14 @@ internal sealed class MemoryCluster : IAsyncDisposable
         }
     }
 
+    internal async Task AddIndexesAsync()
+    {
+        foreach (var index in _indexes)
+        {
+            await Nodes[0].Engine.Indexes.AddAsync(index).ConfigureAwait(false);
+        }
+    }
+
     internal Task StartAsync(IEnumerable<MemoryNode> nodes, CancellationToken cancellationToken) =>
         ChangeAsync(() => StartTogetherAsync(nodes, cancellationToken), awaitsCatchUp: true, cancellationToken);
 
@@ -92,6 +108,18 @@ internal sealed class MemoryCluster : IAsyncDisposable
         finally
         {
             _changeLock.Release();
+        }
+    }
+
+    private static IndexDefinition Parse(ValueIndex index)
+    {
+        try
+        {
+            return new(index.Prefix.Length == 0 ? null : Key.FromText(index.Prefix), IndexedPath.Parse(index.Path));
+        }
+        catch (FormatException failure)
+        {
+            throw new ArgumentException($"The index of '{index.Path}' is invalid. {failure.Message}", nameof(index), failure);
         }
     }
 

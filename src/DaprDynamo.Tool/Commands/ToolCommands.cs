@@ -73,6 +73,7 @@ internal static class ToolCommands
             PatchCommand.Create(set),
             DeleteCommand.Create(set),
             ListCommand.Create(set),
+            IndexCommand.Create(set),
             DuCommand.Create(set),
             WatchCommand.Create(set),
             WorkflowsCommand.Create(set),

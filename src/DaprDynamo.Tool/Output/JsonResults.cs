@@ -32,6 +32,8 @@ internal static class JsonResults
             With --delimiter: [{"name":"cart/","isFolder":true},...]
             With --count: {"count"}
             """,
+        "index add" or "index remove" => """{"message"}""",
+        "index list" => """[{"prefix","path","pendingNodes"},...]. 'pendingNodes' is empty once every node has built the index.""",
         "du" => """
             {"prefix","keys","bytes","folders":[{"name","depth","keys","bytes"}],"omittedFolders","largestKeys":[{"key","bytes"}]}
             Both lists start with the largest. A folder includes its subfolders.

@@ -35,6 +35,23 @@ public sealed class TestClusterTests
         Assert.True((await client.TryCreateAsync("offer", 8, ValueExpiry.At(cluster.Time.GetUtcNow() + Hour))).Created);
     }
 
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Indexes_of_the_options_exist_again_after_a_reset()
+    {
+        var options = PatientCluster.CreateOptions(nodeCount: 1);
+        options.Indexes.Add(new("devices/", "@.site"));
+        await using var cluster = await DaprDynamoTestCluster.StartAsync(options);
+        using var admin = new DaprDynamoAdminClient(new SocketsHttpHandler(), timeout: Hour);
+
+        await cluster.ResetAsync();
+
+        var index = Assert.Single((await admin.ReadIndexesAsync(new(cluster.Nodes[0].Address))).Indexes);
+        Assert.Equal(("devices/", "@.site"), (index.Prefix, index.Path));
+        options.Indexes.Add(new("devices/", "site"));
+        await Assert.ThrowsAsync<ArgumentException>(() => DaprDynamoTestCluster.StartAsync(options));
+    }
+
     // The nodes take a jump of up to one second for drift, and keep their samples of the earlier time.
     [Fact]
     public async Task Small_steps_of_time_add_up()

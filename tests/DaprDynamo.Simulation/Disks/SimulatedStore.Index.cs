@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Runs;
 
@@ -10,6 +12,9 @@ internal sealed partial class SimulatedStore : IRecordIndex
 {
     private const int RecordsPerVerifiedPage = 8;
     private const int VerifiedRecordSizeBytes = 100;
+
+    public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) =>
+        Change(() => disk.DurableStore.RunIndexingStepAsync(wanted, CancellationToken.None), cancellationToken);
 
     public IRecordIndex Index => this;
 

@@ -224,10 +224,16 @@ internal sealed class MessageGenerator(ulong seed)
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { StartOrderTimeMs = Small() },
         new ListKeys(ListOf(Small), new() { Start = Maybe(Key()), End = Maybe(Key()), IsReversed = Flag() }, Small()),
         new ListKeys(ListOf(Small), default, Small()) { Filter = ValueFilter.Parse("@.a == 'b'") },
+        new KeysListed([]) { IsIndexed = true },
+        new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { IndexDigest = Number() },
+        new SyncIndexes(ListOf(() => new IndexChange(Index(), Small(), Flag()))),
+        new IndexesSynced(ListOf(() => new IndexChange(Index(), Small(), Flag())), ListOf(Index)),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
     internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLastPage: true);
+
+    private IndexDefinition Index() => new(Maybe(Key()), IndexedPath.Parse($"@.a[{Small()}]"));
 
     private MemberProcess Process() => new(Number(), Word(), Number(), Flag(), Small(), Flag(), Small());
 

@@ -57,6 +57,9 @@ public sealed class NodeProgramTests : IDisposable
             ["GET /admin/problems"] = HttpStatusCode.OK,
             ["GET /admin/tokens"] = HttpStatusCode.OK,
             ["GET /admin/lost-records"] = HttpStatusCode.OK,
+            ["PUT /admin/indexes?prefix=&path=@.site"] = HttpStatusCode.OK,
+            ["GET /admin/indexes"] = HttpStatusCode.OK,
+            ["DELETE /admin/indexes?prefix=&path=@.site"] = HttpStatusCode.OK,
             ["GET /admin/plan?join=node-3"] = HttpStatusCode.OK,
             ["GET /telemetry/events?wait=0.5&requests=true"] = HttpStatusCode.OK,
             ["POST /admin/lost-records/acknowledge?total=0"] = HttpStatusCode.OK,
@@ -78,7 +81,8 @@ public sealed class NodeProgramTests : IDisposable
         var paths = (await node.GetAsync<JsonObject>("/openapi/v1.json"))["paths"]!.AsObject().Select(path => path.Key);
         Assert.Equal(
             paths.Where(path => path.Split('/')[1] is "admin" or "telemetry").Order(),
-            requests.Keys.Select(request => request.Split(' ', '?')[1].Replace(other.Id, "{id}", StringComparison.Ordinal)).Order());
+            requests.Keys.Select(request => request.Split(' ', '?')[1].Replace(other.Id, "{id}", StringComparison.Ordinal))
+                .Distinct().Order());
 
         async ValueTask<bool> HasRequestEventAsync() =>
             (await node.GetAsync<TelemetryResponse>("/telemetry/events")).Events.Any(found => found is RequestEvent { Key: "cart" });

@@ -117,12 +117,18 @@ internal static class CoreTypeCodecs
     private static ReadOnlyMemory<byte> DetachFromMessage(ReadOnlyMemory<byte> record) =>
         MemoryMarshal.TryGetArray(record, out var message) && message.Array!.Length <= record.Length * 2L ? record : record.ToArray();
 
-    /// <exception cref="InvalidDataException">The text is not a filter.</exception>
-    internal static ValueFilter ParseFilter(string text)
+    internal static IndexChange IndexChange(ref FieldCodec f, IndexChange? m) =>
+        new(Index(ref f, m?.Index), f.Number(3, m?.Version), f.Flag(4, m?.IsRemoval));
+
+    internal static IndexDefinition Index(ref FieldCodec f, IndexDefinition? m) =>
+        new(f.OptionalKey(1, m?.Prefix), Parse(f.Text(2, m?.Path.Text), IndexedPath.Parse));
+
+    /// <exception cref="InvalidDataException">The parser has rejected the text.</exception>
+    internal static T Parse<T>(string text, Func<string, T> parse)
     {
         try
         {
-            return ValueFilter.Parse(text);
+            return parse(text);
         }
         catch (FormatException failure)
         {

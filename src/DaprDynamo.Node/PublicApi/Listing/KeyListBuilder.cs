@@ -118,6 +118,12 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         if (request.Filter is not null)
         {
             writer.WriteBoolean("filtered", true);
+            writer.WriteBoolean("indexed", page.IsIndexed);
+        }
+
+        if (request.Filter?.IndexablePath is { } path)
+        {
+            writer.WriteString("indexablePath", path.Text);
         }
 
         if (request.Range is { IsPlainPrefix: false } range)

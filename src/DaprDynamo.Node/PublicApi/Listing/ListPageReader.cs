@@ -53,6 +53,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
         Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
         var range = request.Range;
         var page = new KeyPageBuilder<ListedKey>(range.Prefix, delimiters, range.After, limit, static listed => listed.Key);
+        var isIndexed = true;
         do
         {
             var batchSize = Math.Min(page.BatchSize, KeyService.MaxKeysPerPage);
@@ -61,6 +62,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             if (batch.PartitionsBelowReadQuorum.IsEmpty)
             {
                 page.Add(batch.Keys, batch.ContinueAfter);
+                isIndexed &= batch.IsIndexed;
             }
             else if (page.Count > 0)
             {
@@ -73,7 +75,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             }
         }
         while (!page.IsFinished && !(page.HasAdvanced && IsHalfOfTimeoutUsed(deadline)));
-        return (new ScannedPage(page.Keys, page.Next, ChangesFrom: null, deadline) { Folders = page.Folders }, null);
+        return (new ScannedPage(page.Keys, page.Next, ChangesFrom: null, deadline) { Folders = page.Folders, IsIndexed = isIndexed }, null);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
@@ -16,7 +17,11 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 /// <param name="Count">The number of keys deleted, or counted in a dry run.</param>
 /// <param name="Next">The key after which to continue; null if no keys remain.</param>
 /// <param name="Problem">The error that stopped the request; null if there was none.</param>
-internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Problem? Problem);
+internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Problem? Problem)
+{
+    /// <summary>Whether an index has served a count's filter on every replica.</summary>
+    internal bool IsIndexed { get; init; }
+}
 
 /// <summary>
 /// Deletes or counts the keys of a range, page by page, until half of the request timeout has passed. The client repeats the request to
@@ -24,7 +29,7 @@ internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Proble
 /// </summary>
 internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, AuditEvents audit)
 {
-    private const int PageSize = 200;
+    private const int DeletedKeysPerPage = 200;
 
     /// <summary>The number of deletes that share their messages. It is low, so that other clients are barely slowed down.</summary>
     private const int BatchSize = 32;
@@ -65,12 +70,14 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
         ListRequest request, AdmissionScope scope, Action<int> onDeleted, CancellationToken cancellationToken)
     {
         var effort = request.OnlyCounts ? ScanEffort.Thorough : ScanEffort.Candidates;
+        var pageSize = request.OnlyCounts ? KeyService.MaxKeysPerPage : DeletedKeysPerPage;
         var count = 0L;
+        var isIndexed = true;
         var next = request.Range.After;
         do
         {
             // Acquire a permit per page rather than per request, so that other bulk work gets its turn between pages.
-            var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(PageSize));
+            var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(pageSize));
             if (!isAdmitted)
             {
                 return Stopped(count, next, Problem.Overloaded);
@@ -78,7 +85,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
 
             var deadline = scope.Deadline;
             var rest = request with { Range = request.Range.ContinueAfter(next) };
-            var (page, problem) = await pages.ReadAsync(rest, PageSize, effort, deadline, cancellationToken);
+            var (page, problem) = await pages.ReadAsync(rest, pageSize, effort, deadline, cancellationToken);
             if (page is null)
             {
                 // The page's keys are untouched, so a client may safely delete them in another way.
@@ -91,6 +98,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             if (request.OnlyCounts)
             {
                 count += keys.Count;
+                isIndexed &= page.IsIndexed;
             }
             else
             {
@@ -105,7 +113,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             next = after;
         }
         while (next is not null && !pages.IsHalfOfTimeoutUsed(scope.Deadline));
-        return new(count, next, Problem: null);
+        return new(count, next, Problem: null) { IsIndexed = isIndexed };
 
         // Builds the result of a prefix delete that stopped early. If the error is a 503 and some keys were already deleted, it reports a
         // partial success instead of the error, and the client continues from the returned key.

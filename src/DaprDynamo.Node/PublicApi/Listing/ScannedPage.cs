@@ -15,6 +15,9 @@ internal sealed record ScannedPage(IReadOnlyList<ListedKey> Keys, Key? Next, str
     /// <summary>The folders, in order; empty unless the request has a delimiter.</summary>
     internal IReadOnlyList<Key> Folders { get; init; } = [];
 
+    /// <summary>Whether an index has served the filter on every replica.</summary>
+    internal bool IsIndexed { get; init; }
+
     /// <summary>What the page could not read so far; null unless the request reads all replicas.</summary>
     internal ReplicaCoverage? Coverage { get; init; }
 

@@ -182,6 +182,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         RetryAfterSeconds = 10,
     };
 
+    internal static Problem DiskFull { get; } =
+        new(507, ProblemTypes.StoreFull, "The node's disk is full. Free some space, and try again.");
+
     internal static Problem Conflict(string detail) => new(409, ProblemTypes.Conflict, detail);
 
     internal static Problem BadRequest(string detail) => new(400, ProblemTypes.BadRequest, detail);

@@ -54,6 +54,9 @@ internal static partial class CommandSpecs
         ["lost-records"] = new(
             ForMembers(new() { ["--acknowledge"] = Flag(t => t.SentQuery("total=3")), ["--yes"] = Yes }),
             new CommandForm(_ => [], t => t.Prints("orders/7")) { Always = ["--acknowledge", "--yes"] }),
+        ["index add"] = new(ForMembers([]), new CommandForm(_ => ["devices", "@.site"], t => t.SentQuery("prefix=devices"))),
+        ["index list"] = new(ForMembers([]), new CommandForm(_ => [], t => t.Prints("@.site"))),
+        ["index remove"] = new(ForMembers([]), new CommandForm(_ => ["devices", "@.site"], t => t.SentQuery("prefix=devices"))),
         ["tokens"] = new(ForMembers([]), new CommandForm(_ => [], t => t.Prints("0badc0de"))),
         ["join"] = new(
             ForMembers(new() { ["--zone"] = new(_ => "west", t => t.SentQuery("zone=west")) }),

@@ -100,6 +100,9 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         ("GET", "/admin/lost-records") => Results.Json(
             new LostRecordsResponse { NodeId = MemberId, Total = 3, Unacknowledged = 1, Keys = ["orders/7"] }),
         ("POST", "/admin/lost-records/acknowledge" or "/admin/leave/cancel") => Results.Json(new ChangeResponse("OK")),
+        ("GET", "/admin/indexes") => Results.Json(
+            new IndexesResponse { Indexes = [new() { Prefix = "devices", Path = "@.site", PendingNodes = [] }] }),
+        ("PUT" or "DELETE", "/admin/indexes") => Results.Json(new ChangeResponse("OK")),
         ("GET", "/admin/tokens") => Results.Json(
             new TokensResponse { NodeId = MemberId, Tokens = [new() { Setting = "Dynamo:ApiToken", Fingerprint = "0badc0de" }] }),
         ("GET", "/admin/ok-to-stop") => Results.Json(
