@@ -173,6 +173,12 @@ internal sealed class ProposalRecovery(
             return true;
         }
 
+        // Another proposer has prepared while this recovery was queued. A later poll decides again whether it is due.
+        if (progress.Role is null && registers.InProgress.Find(key)?.PromisedBallotNumber > progress.PromisedBallotNumber)
+        {
+            return true;
+        }
+
         if (progress.Role is not null)
         {
             // Leave the key to its current proposer, because a takeover would make a slow transaction repeat its work.

@@ -119,6 +119,37 @@ public class OrderedWriteTests
         Assert.Equal((OperationStatus.Deleted, false), (deleted.Status, deleted.IsOrdered));
     }
 
+    [Fact]
+    public void Delete_stays_ordered_if_replicas_answer_reads_while_their_pings_are_slow()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3, quorum: new(3, 1, 1));
+        Create(scenario, Key, isLinearizable: true);
+        scenario.Run(TimeSpan.FromMilliseconds(100));
+
+        // Delay only the probe's two pings. The first read ends the delay.
+        var (pingCount, endDelay) = (0, (Action?)null);
+        scenario.Cluster.Network.OnRequestSending = (from, _, request) =>
+        {
+            endDelay?.Invoke();
+            var isProbe = request is Ping && ++pingCount <= 2;
+            endDelay = isProbe ? scenario.Cluster.Network.Conditions.AddLatency(from, TimeSpan.FromMilliseconds(800)) : null;
+        };
+
+        var deleted = scenario.Invoke(scenario.PreferenceList[0], static async node =>
+        {
+            var deadline = Deadline.After(TimeSpan.FromSeconds(5), node.Clock!);
+            var deleting = node.Engine!.Keys.ExecuteAsync(Delete(Key), deadline, CancellationToken.None);
+            while (!deleting.IsCompleted)
+            {
+                await node.Engine.Keys.ExecuteAsync(new ReadKey(Key.FromText("other"), Quorum: 3), deadline, CancellationToken.None);
+            }
+
+            return await deleting;
+        });
+
+        Assert.Equal((OperationStatus.Deleted, true), (deleted.Status, deleted.IsOrdered));
+    }
+
     [Theory]
     [InlineData(1, null)]
     [InlineData(2, 1)]

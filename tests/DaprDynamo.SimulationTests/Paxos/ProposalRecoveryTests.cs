@@ -105,6 +105,34 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Queued_recovery_leaves_a_key_to_a_proposer_that_has_prepared_since()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxConcurrentRecoveries = 1 } }, nodes: 3);
+        var (ballot, last) = (new Ballot(1, 1), scenario.PreferenceList[2]);
+        var keys = Enumerable.Range(0, 1000).Select(static number => Key.FromText($"key {number}"))
+            .Where(key => scenario.Cluster.View.ProposerOrderOf(key)[2] == last.NodeId).Take(2).ToList();
+        var prepared = new HashSet<Key>();
+        scenario.Cluster.Network.Conditions.Block((from, _, request) =>
+        {
+            prepared.UnionWith(from == last.NodeId && request is PrepareRequest prepare ? [prepare.Key] : []);
+            return request is PrepareRequest;
+        });
+        foreach (var key in keys)
+        {
+            Put(last, key, new Register { Accepted = ProposalOf(ballot, "value") });
+            scenario.Send(last, new PrepareRequest(key, ballot));
+        }
+
+        scenario.RunUntil(() => prepared.Count == 1, "the first recovery begins");
+        var queued = keys.Except(prepared).Single();
+        scenario.Send(last, new PrepareRequest(queued, new Ballot(2, 1)));
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        Assert.DoesNotContain(queued, prepared);
+        scenario.RunUntil(() => prepared.Contains(queued), "the other proposer has been silent for long enough");
+    }
+
+    [Fact]
     public void Recovery_on_a_full_disk_makes_the_other_replicas_promise_only_once()
     {
         var ballot = new Ballot(1, 1);
