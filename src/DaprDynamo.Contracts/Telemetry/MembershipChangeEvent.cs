@@ -20,7 +20,7 @@ public sealed record MembershipChangeEvent(
     public string? Replaces { get; init; }
 }
 
-/// <summary>What a membership change does.</summary>
+/// <summary>The kind of a membership change.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<MembershipChangeKind>))]
 public enum MembershipChangeKind
 {

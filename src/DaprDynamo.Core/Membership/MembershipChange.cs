@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace DaprDynamo.Core.Membership;
 
-/// <summary>What a membership change does. The numeric values are stored and sent to peers, so they must never change.</summary>
+/// <summary>The kind of a membership change. The numeric values are stored and sent to peers, so they must never change.</summary>
 public enum ChangeKind
 {
     /// <summary>The member creates the cluster.</summary>

@@ -27,7 +27,7 @@ public sealed record NodeStartCommand(string NodeId, MembersResponse Members, Ri
     /// <summary>The ID of the dead member that the new one replaces; null for none.</summary>
     public string? Replaces { get; init; }
 
-    /// <summary>What the operator must know to run the command, apart from the tokens; null for nothing.</summary>
+    /// <summary>Advice for running the command, apart from the tokens; null if there is none.</summary>
     public string? Advice => Setup.UsesDapr
         ? "The paths are relative to DaprDynamo's repository. If the other sidecars have their own configuration and components, use those."
             + (Setup.UsesDaprMtls ? " For mTLS, also set their DAPR_ variables and NAMESPACE." : "")

@@ -46,7 +46,7 @@ public sealed class TestClusterTests
 
         await cluster.ResetAsync();
 
-        var index = Assert.Single((await admin.ReadIndexesAsync(new(cluster.Nodes[0].Address))).Indexes);
+        var index = Assert.Single((await admin.ReadIndexesAsync(new("node-1", cluster.Nodes[0].Address))).Indexes);
         Assert.Equal(("devices/", "@.site"), (index.Prefix, index.Path));
         options.Indexes.Add(new("devices/", "site"));
         await Assert.ThrowsAsync<ArgumentException>(() => DaprDynamoTestCluster.StartAsync(options));

@@ -66,6 +66,7 @@ public sealed class MemoryPlanTests
         var plan = new MemoryPlan(heapMiB * MiB, isHeapShared: true);
 
         Assert.InRange(5 * (plan[MemoryUse.RecordCache] + plan[MemoryUse.IdleBallots]), 1, heapMiB * MiB / 2);
+        Assert.InRange(plan[MemoryUse.IdleBallots], 1, 64 * MiB);
     }
 
     [Fact]

@@ -178,12 +178,12 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /v1, GET /v1/{key}, PATCH /v1/{key}, POST /backups
                 POST /backups/changes, POST /v1, POST /v1/{key}, PUT /v1/{key}
             member
-                GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
-                GET /admin/ok-to-stop, GET /admin/plan, GET /admin/problems, GET /admin/relay/{id}/admin/{**path}
-                GET /admin/replica, GET /admin/ring, GET /admin/stats, GET /admin/tokens
-                GET /metrics, GET /telemetry/events, POST /admin/leave, POST /admin/leave/cancel
-                POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove, POST /admin/rebalance, POST /admin/relay/{id}/admin/{**path}
-                POST /metrics
+                DELETE /admin/indexes, GET /admin/diagnostics, GET /admin/indexes, GET /admin/keys
+                GET /admin/lost-records, GET /admin/members, GET /admin/ok-to-stop, GET /admin/plan
+                GET /admin/problems, GET /admin/relay/{id}/admin/{**path}, GET /admin/replica, GET /admin/ring
+                GET /admin/stats, GET /admin/tokens, GET /metrics, GET /telemetry/events
+                POST /admin/leave, POST /admin/leave/cancel, POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove
+                POST /admin/rebalance, POST /admin/relay/{id}/admin/{**path}, POST /metrics, PUT /admin/indexes
             stranger, client, team, member
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
                 GET /healthz/live, GET /healthz/ready, GET /openapi/{documentName}.json, GET /peer
@@ -209,17 +209,19 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             user, other page, other name, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             user, other page, sidecar
-                GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
-                GET /admin/ok-to-stop, GET /admin/plan, GET /admin/problems, GET /admin/relay/{id}/admin/{**path}
-                GET /admin/replica, GET /admin/ring, GET /admin/stats, GET /admin/tokens
-                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
-                GET /metrics, GET /nodes, GET /openapi/{documentName}.json, GET /peer
-                GET /rights, GET /telemetry/events, GET /v1, GET /v1/{key}
+                GET /admin/diagnostics, GET /admin/indexes, GET /admin/keys, GET /admin/lost-records
+                GET /admin/members, GET /admin/ok-to-stop, GET /admin/plan, GET /admin/problems
+                GET /admin/relay/{id}/admin/{**path}, GET /admin/replica, GET /admin/ring, GET /admin/stats
+                GET /admin/tokens, GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js
+                GET /docs/{documentName?}, GET /metrics, GET /nodes, GET /openapi/{documentName}.json
+                GET /peer, GET /rights, GET /telemetry/events, GET /v1
+                GET /v1/{key}
             user, sidecar
-                DELETE /v1, DELETE /v1/{key}, PATCH /v1/{key}, POST /admin/leave
-                POST /admin/leave/cancel, POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove, POST /admin/rebalance
-                POST /admin/relay/{id}/admin/{**path}, POST /backups, POST /backups/changes, POST /metrics
-                POST /v1, POST /v1/{key}, PUT /v1/{key}
+                DELETE /admin/indexes, DELETE /v1, DELETE /v1/{key}, PATCH /v1/{key}
+                POST /admin/leave, POST /admin/leave/cancel, POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove
+                POST /admin/rebalance, POST /admin/relay/{id}/admin/{**path}, POST /backups, POST /backups/changes
+                POST /metrics, POST /v1, POST /v1/{key}, PUT /admin/indexes
+                PUT /v1/{key}
             """,
             await probe.ReadTableAsync(
                 node.Host,
