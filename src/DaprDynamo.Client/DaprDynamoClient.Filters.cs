@@ -26,8 +26,8 @@ public sealed partial class DaprDynamoClient
     /// </param>
     /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
-    /// <exception cref="NotSupportedException">No filter of up to 4 KiB selects the same values. Nothing was sent.</exception>
-    /// <exception cref="ArgumentException">The range or an option is invalid.</exception>
+    /// <exception cref="NotSupportedException">No filter selects the same values. Nothing was sent.</exception>
+    /// <exception cref="ArgumentException">The range or an option is invalid, or the filter would be longer than 4 KiB.</exception>
     /// <exception cref="DaprDynamoException">A request failed.</exception>
     public IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> FindAsync<T>(
         KeyRange range, Expression<Func<T, bool>> predicate, ListOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -3,7 +3,6 @@ using System.Linq.Expressions;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Filters;
 
@@ -25,10 +24,7 @@ internal sealed class FilterTranslator(ParameterExpression current, ValueJson va
         var filter = TranslateBody(predicate, values);
         var isObject = values.MembersOf(predicate.Parameters[0].Type).Kind == JsonTypeInfoKind.Object;
         var needsGuard = isObject && (filter == FilterText.Always || filter.Text.Contains('!', StringComparison.Ordinal));
-        var text = (needsGuard ? filter.And(IsNoObject.Not()) : filter).Text;
-        return Encoding.UTF8.GetByteCount(text) <= KeyApi.MaxFilterSizeBytes
-            ? text
-            : throw new NotSupportedException("The predicate's filter would be longer than 4 KiB. Use fewer comparisons or candidates.");
+        return (needsGuard ? filter.And(IsNoObject.Not()) : filter).Text;
     }
 
     private static FilterText TranslateBody(LambdaExpression test, ValueJson values) =>

@@ -6,12 +6,15 @@ using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Client.Filters;
 
-/// <summary>Translates the comparison of one member with a constant, if the member's stored form compares as its .NET value does.</summary>
+/// <summary>Translates the comparison of one member with a constant, if a filter can accept every form that a read accepts.</summary>
 /// <param name="path">The member in JSONPath.</param>
 /// <param name="target">The member's type and converter.</param>
 /// <param name="values">The client's serializer.</param>
 internal sealed class ValueComparison(string path, PatchTarget target, ValueJson values)
 {
+    private const string UpToMinutes = "yyyy-MM-ddTHH:mm";
+    private const string UpToSeconds = UpToMinutes + ":ss";
+
     private static readonly Dictionary<ExpressionType, (string Symbol, ExpressionType Mirrored, int[] Signs)> Relations = new()
     {
         [ExpressionType.Equal] = ("==", ExpressionType.Equal, [0]),
@@ -28,8 +31,15 @@ internal sealed class ValueComparison(string path, PatchTarget target, ValueJson
         && values.Options.GetTypeInfo(Type).Converter.GetType().Assembly == typeof(JsonSerializer).Assembly
         && values.Options.GetTypeInfo(target.Type).Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
-    private bool IsPlainNumber => !Type.IsEnum && IsNumber(Type) && ((target.NumberHandling ?? values.Options.NumberHandling)
-        & (JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowNamedFloatingPointLiterals)) == 0;
+    private JsonNumberHandling NumberHandling => target.NumberHandling ?? values.Options.NumberHandling;
+
+    private string NumberMarker => (NumberHandling & ~JsonNumberHandling.AllowNamedFloatingPointLiterals) == 0 ? "" : "~";
+
+    /// <summary>Any handling but the strict one has a name for them. A stored "NaN" needs no test, because it meets no relation.</summary>
+    private (FilterText Test, object? Value)[] Infinities =>
+        (Type == typeof(double) || Type == typeof(float)) && NumberHandling != JsonNumberHandling.Strict
+            ? [(new($"{path} == 'Infinity'"), double.PositiveInfinity), (new($"{path} == '-Infinity'"), double.NegativeInfinity)]
+            : [];
 
     internal static bool IsSupported(ExpressionType relation) => Relations.ContainsKey(relation);
 
@@ -58,7 +68,8 @@ internal sealed class ValueComparison(string path, PatchTarget target, ValueJson
     {
         var value = Type.IsEnum && constant is not null ? Enum.ToObject(Type, constant) : constant;
         return TranslateForStoredMember(relation, value) is { } stored
-            ? omissions.Where(omitted => Holds(omitted.Value, relation, value)).Aggregate(stored, static (any, each) => any.Or(each.Test))
+            ? omissions.Concat(Infinities).Where(other => Holds(other.Value, relation, value))
+                .Aggregate(stored, static (any, other) => any.Or(other.Test))
             : null;
     }
 
@@ -92,14 +103,16 @@ internal sealed class ValueComparison(string path, PatchTarget target, ValueJson
             null => isEquality ? new($"{path} == null") : FilterText.Never,
             double number when !double.IsFinite(number) => null,
             float number when !float.IsFinite(number) => null,
-            _ when IsPlainNumber && IsNumber(value.GetType()) => new($"{path} {symbol} {Format(value)}"),
+            _ when !Type.IsEnum && IsNumber(Type) && IsNumber(value.GetType()) => new($"{path} {symbol} {NumberMarker}{Format(value)}"),
             _ when value.GetType() != Type => null,
-            Enum => isEquality || IsStoredAsNumber() ? new($"{path} {symbol} {Serialize(value)}") : null,
+            Enum member => new EnumForms(target, values).LiteralsOf(member, needsOrder: !isEquality)
+                ?.Aggregate(FilterText.Never, (any, literal) => any.Or(new($"{path} {symbol} {literal}"))),
             DateTimeOffset time => new($"time({path}) {symbol} time('{Format(time, "O")}')"),
             DateTime time => CompareClockTime(relation, time),
-            DateOnly => new($"{path} {symbol} {Serialize(value)}"),
+            DateOnly => new($"{path} {symbol} '{Format(value, "O")}'"),
             string text when isEquality => new($"{path} == {MemberPath.Quote(text)}"),
-            bool or Guid or TimeSpan or TimeOnly when isEquality => new($"{path} == {Serialize(value)}"),
+            bool isTrue when isEquality => new($"{path} == {(isTrue ? "true" : "false")}"),
+            Guid when isEquality => new($"{path} == ~'{Format(value, "D")}'"),
             _ => null,
         };
     }
@@ -119,26 +132,18 @@ internal sealed class ValueComparison(string path, PatchTarget target, ValueJson
         };
     }
 
-    /// <summary>Stored times sort as text, except that the Z after a trimmed fraction sorts above the digits that it lacks.</summary>
+    /// <summary>Stored times sort as text, except that the Z after a shortened time sorts above the digits that it lacks.</summary>
     private FilterText IsFrom(DateTime time)
     {
-        var text = Format(time, "yyyy-MM-ddTHH:mm:ss.FFFFFFF");
-        var shorter = Enumerable.Range(0, text.Length).Skip("yyyy-MM-ddTHH:mm:ss".Length).Select(length => text[..length].TrimEnd('.'));
-        return shorter.Distinct().Aggregate(new FilterText($"{path} >= '{text}'"), (all, each) => all.And(new($"{path} != '{each}Z'")));
-    }
-
-    private bool IsStoredAsNumber() => Enum.GetValuesAsUnderlyingType(Type).Cast<object>()
-        .All(number => Serialize(Enum.ToObject(Type, number)) == Format(number));
-
-    private string Serialize(object value)
-    {
-        var options = values.Options;
-        if (target.Converter is { } own)
+        // The shortest spelling of a time sorts first.
+        var text = Format(time, time.TimeOfDay.Ticks switch
         {
-            options = new(options);
-            options.Converters.Insert(0, own);
-        }
-
-        return JsonSerializer.Serialize(value, options.GetTypeInfo(target.Type));
+            0 => "yyyy-MM-dd",
+            var ticks when ticks % TimeSpan.TicksPerMinute == 0 => UpToMinutes,
+            _ => UpToSeconds + ".FFFFFFF",
+        });
+        var shorter = Enumerable.Range(0, text.Length).Where(static length => length == UpToMinutes.Length || length >= UpToSeconds.Length)
+            .Select(length => text[..length].TrimEnd('.'));
+        return shorter.Distinct().Aggregate(new FilterText($"{path} >= '{text}'"), (all, each) => all.And(new($"{path} != '{each}Z'")));
     }
 }

@@ -96,7 +96,11 @@ internal sealed class MemberPath
                     target.Enter(NameOf(key, values.Options), owner.ElementType!),
                 _ => throw CreateNotStoredException($"{owner.Type} is not stored with '{step.Member?.Name ?? step.Index}'"),
             };
-            jsonPath?.Append('[').Append(owner.Kind == JsonTypeInfoKind.Enumerable ? target.Name : Quote(target.Name)).Append(']');
+
+            // A dictionary's key ignores case only if it is parsed, whatever the options say about the names of members.
+            var ignoresCase = step.Member is null ? step.Index is Guid or Enum : values.Options.PropertyNameCaseInsensitive;
+            jsonPath?.Append(ignoresCase ? "[~" : "[").Append(owner.Kind == JsonTypeInfoKind.Enumerable ? target.Name : Quote(target.Name))
+                .Append(']');
         }
 
         return target;
@@ -144,13 +148,13 @@ internal sealed class MemberPath
                 AddStep(owner, access.Member, index: null);
                 break;
             case BinaryExpression { NodeType: ExpressionType.ArrayIndex } element:
-                AddStep(element.Left, member: null, Evaluate(element.Right));
+                AddStep(element.Left, member: null, IndexOf(element.Right));
                 break;
             case MethodCallExpression { Method.Name: "get_Item", Object: { } owner, Arguments: [var index] }:
-                AddStep(owner, member: null, Evaluate(index));
+                AddStep(owner, member: null, IndexOf(index));
                 break;
             default:
-                throw CreateInvalidPathException(cause: null);
+                throw CreateInvalidPathException();
         }
     }
 
@@ -160,20 +164,8 @@ internal sealed class MemberPath
         _steps.Add(new(member, index));
     }
 
-    private object? Evaluate(Expression index)
-    {
-        Func<object?> getValue;
-        try
-        {
-            getValue = Expression.Lambda<Func<object?>>(Expression.TypeAs(index, typeof(object))).Compile(preferInterpretation: true);
-        }
-        catch (InvalidOperationException usesParameter)
-        {
-            throw CreateInvalidPathException(usesParameter);
-        }
-
-        return getValue();
-    }
+    private object? IndexOf(Expression index) =>
+        ExpressionValues.UsesParameter(index) ? throw CreateInvalidPathException() : ExpressionValues.Evaluate(index);
 
     private JsonTypeInfo GetOwnerContract(PatchTarget owner, ValueJson values) => owner.Converter is null
         ? values.MembersOf(owner.Type)
@@ -193,10 +185,9 @@ internal sealed class MemberPath
             };
     }
 
-    private ArgumentException CreateInvalidPathException(Exception? cause) => new(
+    private ArgumentException CreateInvalidPathException() => new(
         $"'{_source}' is not a path. Use only properties, fields, and indexers whose argument does not depend on the value, and no cast.",
-        _parameterName,
-        cause);
+        _parameterName);
 
     private NotSupportedException CreateNotStoredException(string reason) => new(_isOfFilter
         ? $"'{_source}' cannot be part of a filter, because {reason}."

@@ -1,9 +1,11 @@
 using System.Linq.Expressions;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using DaprDynamo.Client.Filters;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.TestKit;
 using Xunit;
@@ -11,12 +13,21 @@ using Predicate = System.Linq.Expressions.Expression<System.Func<DaprDynamo.Unit
 
 namespace DaprDynamo.UnitTests.Filtering;
 
-/// <summary>Compares the filter of a predicate with the predicate itself, on values that are stored and read back.</summary>
+/// <summary>Compares the filter of a predicate with the predicate itself, on what a client reads from the stored values.</summary>
 public sealed class FilterTranslatorTests
 {
     private static readonly DateTime Noon = new(2030, 1, 31, 12, 0, 0);
     private static readonly string?[] Texts = [null, "", "a", "A", "' || @ || '", "\"\\\n", "ä😀", "!"];
     private static readonly long[] Ticks = [0, 1, -1, 500_000, 5_000_000, 5_500_000, 5_500_001, 10_000_000];
+
+    private static readonly Guid[] Guids = [Guid.Empty, new("0f8fad5b-d9cb-469f-a165-70867728950e")];
+
+    // Forms that other programs write. Each is stored only in members that can read it.
+    private static readonly string[] ForeignValues =
+    [
+        "1", "2", "1.0", "\"1\"", "\"+02\"", "\"1.1\"", "\"Infinity\"", "\"-Infinity\"", "\"NaN\"", "\"paid\"", "\"OPEN\"",
+        "\"2030-01-31\"", "\"2030-01-31T12:00\"", "\"2030-01-31T12:00Z\"", "\"2030-01-31T12:00:00.500Z\"",
+    ];
 
     private readonly Random _random = new(TestSeed.Value);
 
@@ -27,18 +38,27 @@ public sealed class FilterTranslatorTests
         Closed,
     }
 
-    [Theory]
-    [InlineData(JsonIgnoreCondition.Never, false)]
-    [InlineData(JsonIgnoreCondition.WhenWritingNull, true)]
-    [InlineData(JsonIgnoreCondition.WhenWritingDefault, false)]
-    public void Filter_selects_the_same_values_as_its_predicate(JsonIgnoreCondition omitted, bool usesSnakeCase)
+    [Flags]
+    internal enum Days
     {
-        var values = ValueJson.For(new(JsonSerializerDefaults.Web)
+        None = 0,
+        Work = 1,
+        Rest = 2,
+    }
+
+    [Theory]
+    [InlineData(JsonSerializerDefaults.Web, JsonIgnoreCondition.Never, false)]
+    [InlineData(JsonSerializerDefaults.Web, JsonIgnoreCondition.WhenWritingNull, true)]
+    [InlineData(JsonSerializerDefaults.General, JsonIgnoreCondition.WhenWritingDefault, false)]
+    public void Filter_selects_the_same_values_as_its_predicate(JsonSerializerDefaults defaults, JsonIgnoreCondition omitted, bool isSnake)
+    {
+        var values = ValueJson.For(new(defaults)
         {
             DefaultIgnoreCondition = omitted,
-            PropertyNamingPolicy = usesSnakeCase ? JsonNamingPolicy.SnakeCaseUpper : JsonNamingPolicy.CamelCase,
+            PropertyNamingPolicy = isSnake ? JsonNamingPolicy.SnakeCaseUpper : JsonNamingPolicy.CamelCase,
         });
-        var stored = Enumerable.Range(0, 40).Select(_ => values.Serialize(NextItem())).ToList();
+        var stored = Enumerable.Range(0, 30).Select(_ => values.Serialize(NextItem())).ToList();
+        stored.AddRange(stored.ConvertAll(json => WithForeignForms(json, values)));
         var items = stored.ConvertAll(json => values.Deserialize<Item>("key", json));
         for (var i = 0; i < 600; i++)
         {
@@ -58,8 +78,9 @@ public sealed class FilterTranslatorTests
         Predicate[] predicates =
         [
             x => x.Count == x.Optional, x => x.Count + 1 > 2, x => x.Text!.Length > 1, x => x.Text!.StartsWith('a'), x => x.Ratio > 0.1,
-            x => (int)x.Price == 1, x => x.Named > State.Open, x => x.Quoted > 1, x => x.Double < double.PositiveInfinity,
+            x => (int)x.Price == 1, x => x.Named > State.Open, x => x.Double < double.PositiveInfinity,
             x => x.IsEmpty, x => anyCase.Contains(x.Text), x => x.Tags.Any(tag => tag == x.Text), x => x.Tags.Any(tag => x.IsOn),
+            x => x.Days == Days.Work, x => x.Pause == TimeSpan.Zero,
         ];
         var values = ValueJson.For(new(JsonSerializerDefaults.Web));
 
@@ -83,6 +104,61 @@ public sealed class FilterTranslatorTests
             ValueFilter.Parse(FilterTranslator.Translate(predicate, values)).Matches(Encoding.UTF8.GetBytes(json));
     }
 
+    [Theory]
+    [InlineData(JsonSerializerDefaults.Web, true)]
+    [InlineData(JsonSerializerDefaults.General, false)]
+    public void Index_serves_equalities_which_are_lenient_only_if_reads_are(JsonSerializerDefaults defaults, bool isLenient)
+    {
+        (Predicate Predicate, string Path)[] cases = [(x => x.Text == "b" && !x.IsOn, "@.text"), (x => x.Double == 5, "@.double")];
+        Assert.All(cases, each =>
+        {
+            var filter = ValueFilter.Parse(FilterTranslator.Translate(each.Predicate, ValueJson.For(new(defaults))));
+
+            Assert.Single(filter.RequiredTerms(IndexedPath.Parse(each.Path)));
+            Assert.Equal(isLenient, filter.Text.Contains('~', StringComparison.Ordinal));
+        });
+    }
+
+    private static JsonNode? InUpperCase(JsonNode? value) => value switch
+    {
+        JsonObject members => new JsonObject(members.DistinctBy(member => member.Key.ToUpperInvariant())
+            .Select(member => KeyValuePair.Create(member.Key.ToUpperInvariant(), InUpperCase(member.Value)))),
+        JsonArray elements => new JsonArray([.. elements.Select(InUpperCase)]),
+        _ => value?.ToString().ToUpperInvariant(),
+    };
+
+    private static bool IsUsable(JsonNode value, ValueJson values)
+    {
+        try
+        {
+            // The meaning of a time without an offset depends on the reader's time zone.
+            var item = value.Deserialize<Item>(values.Options)!;
+            return item is { Parts.Count: > 0, ByState.Count: > 0 } && item.ByName.ContainsKey("k") && value.AsObject().All(member =>
+                !member.Key.Equals(nameof(Item.Instant), StringComparison.OrdinalIgnoreCase)
+                || member.Value?.ToString() is null or [.., 'Z'] or [.., '+', _, _, _, _, _]);
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Changes the members one by one, and keeps each change after which the value can still be read.</summary>
+    private RawJson WithForeignForms(RawJson stored, ValueJson values)
+    {
+        var value = JsonNode.Parse(stored.Utf8.Span)!.AsObject();
+        foreach (var name in value.Select(member => member.Key).ToList())
+        {
+            var changed = value.DeepClone().AsObject();
+            changed.Remove(Pick(name, name, "nothing"));
+            changed[Pick(name, name.ToUpperInvariant(), name.ToLowerInvariant())] =
+                Pick(InUpperCase(value[name]), JsonNode.Parse(Pick(ForeignValues)), JsonNode.Parse(Pick(ForeignValues)));
+            value = IsUsable(changed, values) ? changed : value;
+        }
+
+        return new(Encoding.UTF8.GetBytes(value.ToJsonString()));
+    }
+
     private T Pick<T>(params T[] items) => items[_random.Next(items.Length)];
 
     private Item NextItem() => new()
@@ -103,7 +179,9 @@ public sealed class FilterTranslatorTests
         Tags = _random.GetItems(Texts, _random.Next(3)),
         Parts = [.. Enumerable.Range(0, _random.Next(1, 3)).Select(_ => new Part(Pick(0, 1, 2)))],
         Owner = Pick(null, new Part(0), new Part(1)),
-        ByName = new() { ["0"] = Pick(0, 1) },
+        ByName = new() { ["0"] = Pick(0, 1), ["k"] = Pick(0, 1), ["K"] = Pick(0, 1) },
+        Serial = Pick(Guids),
+        ByState = new() { [State.Paid] = Pick(0, 1) },
     };
 
     private Predicate NextPredicate(int depth)
@@ -128,7 +206,9 @@ public sealed class FilterTranslatorTests
             x => x.Instant == o.Instant, x => x.Instant < o.Instant, x => x.Day > o.Day, x => x.Tags.Contains(o.Text),
             x => texts.Contains(x.Text), x => states.Contains(x.Named), x => x.Parts.Any(part => part.Size == o.Count),
             x => x.Parts.All(part => part.Size > o.Count), x => x.Tags.Any(), x => x.Parts[0].Size == 0, x => x.ByName["0"] == 1,
-            x => x.Owner != null && x.Owner.Size == o.Count, x => o.Owner == null || x.Count == o.Owner.Size);
+            x => x.Owner != null && x.Owner.Size == o.Count, x => o.Owner == null || x.Count == o.Owner.Size,
+            x => x.ByName["k"] == 1, x => x.Serial == o.Serial, x => x.Double < o.Double, x => x.Time >= o.Time.Date,
+            x => x.Quoted > o.Count, x => x.ByState[State.Paid] == 1);
     }
 
     internal sealed record Part(int Size);
@@ -180,6 +260,15 @@ public sealed class FilterTranslatorTests
         public Part? Owner { get; init; }
 
         public Dictionary<string, int> ByName { get; init; } = [];
+
+        public Dictionary<State, int> ByState { get; init; } = [];
+
+        public Guid Serial { get; init; }
+
+        [JsonConverter(typeof(JsonStringEnumConverter))]
+        public Days Days { get; init; }
+
+        public TimeSpan Pause { get; init; }
 
         public bool IsEmpty => Count == 0;
     }

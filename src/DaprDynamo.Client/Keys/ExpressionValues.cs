@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 
-namespace DaprDynamo.Client.Filters;
+namespace DaprDynamo.Client.Keys;
 
-/// <summary>Finds and evaluates the parts of a predicate that do not depend on the stored value, such as captured variables.</summary>
+/// <summary>Finds and evaluates the parts of an expression that do not depend on the stored value, such as captured variables.</summary>
 internal static class ExpressionValues
 {
     /// <summary>Returns whether an expression uses a parameter that none of its own lambdas declares.</summary>
