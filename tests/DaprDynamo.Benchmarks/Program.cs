@@ -4,6 +4,7 @@ using DaprDynamo.Benchmarks.Codecs;
 using DaprDynamo.Benchmarks.Compare;
 using DaprDynamo.Benchmarks.Failover;
 using DaprDynamo.Benchmarks.Fairness;
+using DaprDynamo.Benchmarks.Filters;
 using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Benchmarks.Overload;
@@ -172,7 +173,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, overload, pages, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes),
-    RangesRun.CreateCommand(threeNodes, manyKeys, baseline),
+    RangesRun.CreateCommand(threeNodes, manyKeys, baseline), FiltersRun.CreateCommand(),
     ActorsRun.CreateCommand(), FairnessRun.CreateCommand(), CallersRun.CreateCommand(threeNodes, roundSeconds),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Globalization;
+using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 
 namespace DaprDynamo.Benchmarks.StateStore;
@@ -28,6 +30,9 @@ internal sealed class PostgresCluster : IAsyncDisposable
 
     private PostgresCluster(string programs) => _programs = programs;
 
+    public static bool IsInstalled =>
+        Programs.Find("initdb") is not null || (Directory.Exists(DebianFolder) && File.Exists(Path.Combine(FindPrograms(), "initdb")));
+
     public string ConnectionString => $"host={Host} port={_port} user={User} dbname=postgres sslmode=disable";
 
     /// <summary>The name for results, which includes the version.</summary>
@@ -50,6 +55,30 @@ internal sealed class PostgresCluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    public Task<string> QueryAsync(string query) =>
+        FinishAsync(Start("psql", "--no-psqlrc", "--tuples-only", $"--dbname={ConnectionString}", $"--command={query}"));
+
+    /// <summary>Repeats a script of <c>pgbench</c> with prepared statements.</summary>
+    /// <param name="rate">The total scripts per second, or null to send as fast as responses arrive.</param>
+    public async Task<RequestStatistics> RunScriptAsync(string script, int connections, double? rate, TimeSpan duration)
+    {
+        var name = Guid.NewGuid().ToString("N");
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, $"{name}.sql"), script);
+        string[] options = [$"--client={connections}", $"--time={(int)duration.TotalSeconds}", $"--log-prefix={name}-log"];
+        string[] pace = rate is null ? [] : [FormattableString.Invariant($"--rate={rate}")];
+        var statistics = new RequestStatistics();
+        await FinishAsync(
+            Start("pgbench", ["--no-vacuum", "--protocol=prepared", "--log", $"--file={name}.sql", .. options, .. pace, ConnectionString]),
+            duration + TestTimeout.Max);
+        statistics.Stop();
+
+        // The third field is the latency in microseconds. With a rate, it includes the seventh, by which the start was late.
+        statistics.CreateLatencyList().AddRange(Directory.GetFiles(_folder.Path, $"{name}-log*").SelectMany(File.ReadLines)
+            .Select(static line => Array.ConvertAll(line.Split(' '), Parse))
+            .Select(static fields => (fields[2] - fields.ElementAtOrDefault(6)) * Stopwatch.Frequency / TimeSpan.MicrosecondsPerSecond));
+        return statistics;
     }
 
     public async ValueTask DisposeAsync()
@@ -128,9 +157,6 @@ internal sealed class PostgresCluster : IAsyncDisposable
         return Poll.UntilAsync(() => server.Output.Contains("ready to accept"), server.Output.ToString);
     }
 
-    private Task<string> QueryAsync(string query) =>
-        FinishAsync(Start("psql", "--no-psqlrc", "--tuples-only", $"--dbname={ConnectionString}", $"--command={query}"));
-
     private ChildProcess Start(string program, params string[] arguments)
     {
         string[] asUser = Environment.IsPrivilegedProcess
@@ -142,11 +168,11 @@ internal sealed class PostgresCluster : IAsyncDisposable
     }
 
     /// <summary>Waits for a program to succeed, and returns its output.</summary>
-    private static async Task<string> FinishAsync(ChildProcess process)
+    private static async Task<string> FinishAsync(ChildProcess process, TimeSpan? timeout = null)
     {
         await using (process)
         {
-            var exitCode = await process.WaitForExitAsync();
+            var exitCode = await process.WaitForExitAsync(timeout);
             var output = process.Output.ToString().Trim();
             return exitCode == 0 ? output : throw new InvalidOperationException($"{process.Name} failed.\n{output}");
         }
