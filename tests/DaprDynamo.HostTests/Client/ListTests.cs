@@ -1,6 +1,8 @@
 using System.Net;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Fakes;
+using DaprDynamo.TestKit.InProcess;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client;
@@ -61,6 +63,22 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
 
         await Assert.ThrowsAsync<DaprDynamoException>(() => client.FindPageAsync<Device>(new("none/"), d => d.IsOnline));
         await Assert.ThrowsAsync<DaprDynamoException>(() => client.CountAsync(new KeyRange("none/")));
+    }
+
+    [Fact]
+    public async Task Filter_fails_until_the_upgrade_is_final()
+    {
+        var settings = new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "", ["Dynamo:HoldUpgrade"] = "true" };
+        await using var node = await TestNode.StartAsync(settings);
+        using var http = new HttpClient();
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = node.Address });
+        await client.CreateAsync("device", new Device("berlin", IsOnline: false));
+
+        var find = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.FindPageAsync<Device>(new(), d => d.IsOnline));
+        var count = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.CountAsync<Device>(new(), d => d.IsOnline));
+
+        Assert.All([find, count], failure => Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType));
+        Assert.Equal(1, await client.CountAsync(new KeyRange()));
     }
 
     [Fact]

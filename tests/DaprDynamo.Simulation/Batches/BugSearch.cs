@@ -68,6 +68,8 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.ReportsNewKeysAsDeleted, nameof(EventsAreReal)),
         new(InjectedBug.HidesPendingWrites, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.ListsNoPendingKeys, nameof(ListingsAreComplete)),
+        new(InjectedBug.FiltersNoPendingKeys, nameof(ListingsAreComplete)),
+        new(InjectedBug.OmitsIndexEntries, nameof(ListingsAreComplete)),
         new(InjectedBug.ForgetsPendingWritesOnRestart, nameof(PaxosRegisterMonitor)),
         new(InjectedBug.ReadsMarkAfterRecord, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.ClearsMarkWithoutValue, nameof(ReadsSeeAcknowledgedWrites)),

@@ -7,6 +7,7 @@ namespace DaprDynamo.Simulation.Checkers;
 /// <summary>
 /// Checks that a listing is sorted in its direction, has no duplicates, and stays within its range. It must include every key of the range
 /// that had a value throughout: a write was acknowledged before the listing began, and no delete or write with a TTL began before it ended.
+/// With a filter, the value must also have matched throughout, and each returned key must have had a matching value at some time of it.
 /// Only writes that a read must see count; see <see cref="ReadsSeeAcknowledgedWrites"/>.
 /// </summary>
 internal sealed class ListingsAreComplete : IChecker
@@ -21,11 +22,17 @@ internal sealed class ListingsAreComplete : IChecker
 
     public IEnumerable<string> Check(CheckedRun run)
     {
+        var ofKeys = run.History.ToLookup(static entry => entry.Key);
         foreach (var list in run.Listings)
         {
             foreach (var key in list.Keys.Where(key => !IsRequested(list, key)))
             {
                 yield return $"{Describe(list)} returns '{key}', which is outside its range.";
+            }
+
+            foreach (var key in list.Keys.Where(key => !MayHaveMatched(run, list, ofKeys[key], key)))
+            {
+                yield return $"{Describe(list)} returns '{key}', which had no matching value.";
             }
 
             for (var i = 1; i < list.Keys.Count; i++)
@@ -60,24 +67,50 @@ internal sealed class ListingsAreComplete : IChecker
 
         foreach (var ofKey in run.History.GroupBy(entry => entry.Key))
         {
-            var firstWrite = ofKey.Where(
-                entry => entry.IsAcknowledgedWrite && (run.UsesStrictQuorums || entry.IsServedByPrimaries)
-                    && ReadsSeeAcknowledgedWrites.IntersectsReadQuorums(run.Quorum, entry))
-                .MinBy(entry => entry.CompletedAt);
-            if (firstWrite is null)
-            {
-                continue;
-            }
-
             var firstEnd =
                 ofKey.Where(entry => entry.MayRemoveRecord).Select(entry => entry.InvokedAt).DefaultIfEmpty(TimeSpan.MaxValue).Min();
-            var duringValue = run.Listings.Where(list => firstWrite.CompletedAt < list.BeganAt && list.EndedAt < firstEnd);
-            foreach (var list in duringValue.Where(list => IsRequested(list, ofKey.Key)))
+            foreach (var list in run.Listings.Where(list => list.EndedAt < firstEnd && IsRequested(list, ofKey.Key)))
             {
-                yield return (list, ofKey.Key, firstWrite);
+                if (ofKey.FirstOrDefault(write => MustSee(run, list, write) && MatchesThroughout(list, write, ofKey)) is { } lasting)
+                {
+                    yield return (list, ofKey.Key, lasting);
+                }
             }
         }
     }
+
+    private static bool MustSee(CheckedRun run, ReceivedListing list, HistoryEntry write) =>
+        write.IsAcknowledgedWrite && write.CompletedAt < list.BeganAt && ((list.IsStrong && write.IsLinearizableWrite)
+            || ((run.UsesStrictQuorums || write.IsServedByPrimaries)
+                && ReadsSeeAcknowledgedWrites.IntersectsReadQuorums(run.Quorum, write)));
+
+    /// <summary>Returns whether a write matches, and so does every value that may have replaced it before the listing ended.</summary>
+    private static bool MatchesThroughout(ReceivedListing list, HistoryEntry write, IEnumerable<HistoryEntry> ofKey)
+    {
+        return list.Filter is not { } filter
+            || (filter.Accepts(write) && ofKey.All(other => !MayHaveBeenStored(list, other) || filter.Accepts(other) || Precedes(other)));
+
+        // A write with a context replaces only what existed when it was sent. Any other may take effect until it is acknowledged.
+        bool Precedes(HistoryEntry other) => other is { SentContext: not null, IsLinearizableWrite: false }
+            ? other.InvokedAt < write.InvokedAt
+            : other.IsAcknowledgedWrite && other.CompletedAt < write.InvokedAt;
+    }
+
+    /// <summary>Returns false only if the history proves it. The keys of transactions, backups and probes have no history.</summary>
+    private static bool MayHaveMatched(CheckedRun run, ReceivedListing list, IEnumerable<HistoryEntry> ofKey, Key key)
+    {
+        return list.Filter is not { } filter || !ofKey.Any()
+            || ofKey.Any(write => filter.Accepts(write) && MayHaveBeenStored(list, write) && !WasReplaced(write));
+
+        // Whether a value may return after a removal is for DeletedDataStaysDeleted to judge.
+        bool WasReplaced(HistoryEntry write) =>
+            !ReadsSeeAcknowledgedWrites.MayReadsMissWrites(run) && run.Writes[key] is { MayBeRemoved: false, Writes: var known }
+            && known.FirstOrDefault(each => each.Entry.Number == write.Number) is { } replaced
+            && known.Any(later => later.ReplacesObservedWrite(replaced.Dot) && MustSee(run, list, later.Entry));
+    }
+
+    private static bool MayHaveBeenStored(ReceivedListing list, HistoryEntry entry) =>
+        entry is { Value: not null, IsCertainlyNotApplied: false } && entry.InvokedAt <= list.EndedAt;
 
     /// <summary>Does not use <see cref="ScanRange.Contains"/>, which is under test.</summary>
     private static bool IsRequested(ReceivedListing list, Key key) =>
@@ -87,5 +120,5 @@ internal sealed class ListingsAreComplete : IChecker
         string.Create(
             CultureInfo.InvariantCulture,
             $"the listing of {list.Range} from {list.BeganAt.TotalSeconds:F3} s to {list.EndedAt.TotalSeconds:F3} s "
-            + $"({string.Join(", ", list.Pages)})");
+            + $"({string.Join(", ", list.Pages)}{(list.Filter is null ? "" : $"; filter {list.Filter.Filter.Text}")})");
 }

@@ -7,6 +7,12 @@ namespace DaprDynamo.Simulation.Clients;
 /// <param name="Range">The requested keys and order.</param>
 internal sealed record ReceivedListing(TimeSpan BeganAt, ScanRange Range = default)
 {
+    /// <summary>Null for all keys.</summary>
+    internal NumberFilter? Filter { get; init; }
+
+    /// <summary>Whether the listing must reflect every completed linearizable write, whatever the quorums are.</summary>
+    internal bool IsStrong { get; init; }
+
     /// <summary>The time at which the last page arrived.</summary>
     internal TimeSpan EndedAt { get; set; }
 

@@ -7,12 +7,18 @@ using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Clients;
 
-/// <summary>A client that repeatedly lists all keys or a random range, and requests each page from a random node.</summary>
-internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster cluster, ListOptions? options, Random random)
+/// <summary>A client that repeatedly lists a random range, at times with a filter, and requests each page from any node.</summary>
+internal sealed class SimulatedLister(
+    Simulator simulator, SimulatedCluster cluster, History history, ListOptions? options, SeedStreams streams)
 {
+    // As many as an index can serve.
+    private const int MaxEqualities = 16;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly List<ReceivedListing> _listings = [];
+    private readonly Random _random = streams.Open("lister");
+    private readonly IndexChanger _indexChanger = new(simulator, cluster, streams.Open("indexes"));
     private bool _isOver;
 
     /// <summary>The listings that completed.</summary>
@@ -29,19 +35,41 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
     internal void End() => _isOver = true;
 
     private void BeginNextListing() =>
-        simulator.Schedule(
-            random.Exponential(options!.IntervalMean), null, () => ReadPage(new ReceivedListing(simulator.Now, NextRange()), after: null));
+        simulator.Schedule(_random.Exponential(options!.IntervalMean), null, () => ReadPage(NextListing(), after: null));
+
+    private ReceivedListing NextListing()
+    {
+        var list = new ReceivedListing(simulator.Now, NextRange());
+        var mayFilter = options!.FilterShare > 0 && cluster.Nodes.Any(static node => node.Engine is { Keys.SupportsFilters: true });
+        return mayFilter && _random.Chance(options.FilterShare)
+            ? list with { Filter = NextFilter(), IsStrong = _random.Chance(0.2) }
+            : list;
+    }
+
+    /// <summary>Prefers recent values, because replicas are most likely to disagree about those.</summary>
+    private NumberFilter NextFilter()
+    {
+        var border = Math.Max(1, history.NextNumber - _random.Next(40));
+        var written = history.Entries.Where(static entry => entry.Value is not null).Select(static entry => entry.Number);
+        var recent = written.TakeLast(_random.Pick([MaxEqualities, 100])).Where(_ => _random.Chance(0.8)).DefaultIfEmpty(border);
+        return new(_random.Next(4) switch
+        {
+            0 => [(border, int.MaxValue)],
+            1 => [(0, border)],
+            _ => [.. recent.Take(MaxEqualities).Select(static number => (number, number))],
+        });
+    }
 
     /// <summary>Most ranges are wide, because a listing shows only the faults of its own keys.</summary>
     private ScanRange NextRange()
     {
         Key?[] bounds = [NextBound(), NextBound()];
         var (start, end) = bounds[0] > bounds[1] && bounds[1] is not null ? (bounds[1], bounds[0]) : (bounds[0], bounds[1]);
-        var prefix = random.Chance(0.1) ? Key.FromText("key-1") : null;
-        return new ScanRange(prefix) { Start = start, End = end, IsReversed = random.Chance(0.5) };
+        var prefix = _random.Chance(0.1) ? Key.FromText("key-1") : null;
+        return new ScanRange(prefix) { Start = start, End = end, IsReversed = _random.Chance(0.5) };
     }
 
-    private Key? NextBound() => random.Chance(0.2) ? Key.FromText($"key-{random.Next(1, 20)}") : null;
+    private Key? NextBound() => _random.Chance(0.2) ? Key.FromText($"key-{_random.Next(1, 20)}") : null;
 
     private void ReadPage(ReceivedListing list, Key? after)
     {
@@ -50,19 +78,23 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
             return;
         }
 
-        var node = random.Pick(cluster.Nodes);
+        if (options!.UsesIndex)
+        {
+            _indexChanger.ChangeIfDue();
+        }
+
+        var node = _random.Pick(cluster.Nodes);
         var rest = list.Range.ContinueAfter(after);
         var isAnswered = false;
 
         // End the wait for this page after a timeout, because the node may crash before it responds.
         simulator.Schedule(Timeout * 1.5, null, () => Take(null));
-        if (node is { Process: { } process, Engine.NotServingReason: null })
+        if (node is { Process: { } process, Engine.NotServingReason: null } && (list.Filter is null || node.Engine.Keys.SupportsFilters))
         {
-            simulator.Schedule(
-                random.BetweenMs(0.05, 0.5),
-                process,
-                () => _ = ServeAsync(node, rest, page => simulator.Schedule(random.BetweenMs(0.05, 0.5), null, () => Take(page))));
+            simulator.Schedule(_random.BetweenMs(0.05, 0.5), process, () => _ = ServeAsync(node, list, rest, Respond));
         }
+
+        void Respond(KeyPage page) => simulator.Schedule(_random.BetweenMs(0.05, 0.5), null, () => Take(page));
 
         void Take(KeyPage? page)
         {
@@ -93,7 +125,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         }
     }
 
-    private async Task ServeAsync(SimulatedNode node, ScanRange range, Action<KeyPage> answer)
+    private async Task ServeAsync(SimulatedNode node, ReceivedListing list, ScanRange range, Action<KeyPage> answer)
     {
         if (node.Engine is not { } engine)
         {
@@ -103,8 +135,9 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         try
         {
             answer(
-                await engine.Keys.ListKeysAsync(
-                    range, options!.PageLimit, ScanEffort.Thorough, Deadline.After(Timeout, node.Clock!), CancellationToken.None));
+                await engine.Keys.FindKeysAsync(
+                    range, list.Filter?.Filter, options!.PageLimit, ScanEffort.Thorough, new(Quorum: null, list.IsStrong),
+                    Deadline.After(Timeout, node.Clock!), CancellationToken.None));
         }
         catch (Exception failure)
         {

@@ -50,6 +50,9 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Whether the store rejects the scrub's reads of records as overloaded.</summary>
     internal bool IsScrubBusy { get; set; }
 
+    /// <summary>Whether the store drops its indexes of values and builds none, so that it must scan for every filter.</summary>
+    internal bool RefusesValueIndexes { get; set; }
+
     /// <summary>Whether the store's index is unavailable, as after an upgrade or its corruption.</summary>
     internal bool IsBuildingIndex { get; set; }
 

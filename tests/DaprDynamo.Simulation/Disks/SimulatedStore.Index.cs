@@ -14,7 +14,9 @@ internal sealed partial class SimulatedStore : IRecordIndex
     private const int VerifiedRecordSizeBytes = 100;
 
     public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) =>
-        Change(() => disk.DurableStore.RunIndexingStepAsync(wanted, CancellationToken.None), cancellationToken);
+        Change(
+            () => disk.DurableStore.RunIndexingStepAsync(disk.RefusesValueIndexes ? [] : wanted, CancellationToken.None),
+            cancellationToken);
 
     public IRecordIndex Index => this;
 
@@ -54,6 +56,14 @@ internal sealed partial class SimulatedStore : IRecordIndex
     ValueTask<VerifiedPage> IRecordIndex.VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) => default;
 
     void IRecordIndex.OnTransferPageStored() => disk.DurableStore.Index.OnTransferPageStored();
+
+    private async ValueTask<KeyScan> ScanDurableKeysAsync(KeyScanQuery query)
+    {
+        var scan = await disk.DurableStore.ScanKeysAsync(query, CancellationToken.None);
+        return bug == InjectedBug.OmitsIndexEntries && scan.IsIndexed
+            ? scan with { Keys = [.. scan.Keys.Where(static listed => listed.Key.RingPosition % 4 != 0)] }
+            : scan;
+    }
 
     private ValueTask<DuePage> ReadDueKeysAsync(IRecordIndex index, DueQuery query) =>
         bug == InjectedBug.ForgetsPendingWritesOnRestart && query.Kind == DueKind.Register

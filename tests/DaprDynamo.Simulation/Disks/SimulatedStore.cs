@@ -135,7 +135,7 @@ internal sealed partial class SimulatedStore(
         cancellationToken);
 
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken) =>
-        Read(() => disk.DurableStore.ScanKeysAsync(query, CancellationToken.None), cancellationToken);
+        Read(() => ScanDurableKeysAsync(query), cancellationToken);
 
     public ValueTask<StoredRecord?> ChangeHintAsync(
         string ownerId, Key key, RecordChange change, CancellationToken cancellationToken) => Change(

@@ -99,6 +99,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
         (InjectedBug.HidesPendingWrites, ReadReplica, ReplicaRead read) => new ReplicaRead(read.Versions),
         (InjectedBug.ListsNoPendingKeys, ListKeys, KeysListed listed) => listed with { PendingKeys = [] },
+        (InjectedBug.FiltersNoPendingKeys, ListKeys { Filter: not null }, KeysListed listed) => listed with { PendingKeys = [] },
         (InjectedBug.SkipsReadBeforeCondition, PrepareRequest { Ballot.Number: > 0 }, AcceptorResponse promise) =>
             promise with { Versions = DottedVersionVectorSet.Empty },
         (InjectedBug.TrustsMajorityAfterTakeover, PrepareRequest { Ballot.Number: 0 }, AcceptorResponse read) =>

@@ -154,6 +154,12 @@ internal static class BugWorkloads
         InjectedBug.HidesPendingWrites or InjectedBug.ClearsMarkWithoutValue => Baseline(seed).WithPendingWrites(),
         InjectedBug.ListsNoPendingKeys =>
             Baseline(seed).WithPendingWrites(keys: 200) with { Lists = new ListOptions(Ms(1), PageLimit: 500) },
+        InjectedBug.FiltersNoPendingKeys =>
+            Baseline(seed).WithPendingWrites(keys: 50) with { Lists = new ListOptions(Ms(1), PageLimit: 500) { FilterShare = 1 } },
+        InjectedBug.OmitsIndexEntries => Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 30) with
+        {
+            Lists = new ListOptions(Ms(50), PageLimit: 10) { FilterShare = 1, UsesIndex = true },
+        },
         InjectedBug.ForgetsPendingWritesOnRestart =>
             Baseline(seed).WithPendingWrites(keys: 200).With(FaultKind.CrashAll, everyMs: 500, maxForMs: 20),
         InjectedBug.ReadsMarkAfterRecord => Baseline(seed).WithPendingWrites(keys: 3),

@@ -198,6 +198,12 @@ internal enum InjectedBug
     /// <summary>A replica's list omits the keys that have only an uncommitted proposal.</summary>
     ListsNoPendingKeys,
 
+    /// <summary>A replica applies a filter only to its records, and omits the keys whose uncommitted proposal may match.</summary>
+    FiltersNoPendingKeys,
+
+    /// <summary>An index of values lacks the entries of some keys.</summary>
+    OmitsIndexEntries,
+
     /// <summary>After a restart, a replica does not know which keys have an uncommitted proposal.</summary>
     ForgetsPendingWritesOnRestart,
 

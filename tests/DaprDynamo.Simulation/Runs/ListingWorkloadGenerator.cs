@@ -2,7 +2,7 @@ using DaprDynamo.Simulation.Clients;
 
 namespace DaprDynamo.Simulation.Runs;
 
-/// <summary>Adds key listings to some runs, and to a larger share of the runs with ring changes.</summary>
+/// <summary>Adds key listings, half of them filtered, to some runs, and to a larger share of the runs with ring changes.</summary>
 internal static class ListingWorkloadGenerator
 {
     private const double ListingRunShare = 0.1;
@@ -12,7 +12,10 @@ internal static class ListingWorkloadGenerator
     {
         var random = new SeedStreams(run.Seed).Open("lists");
         return random.Chance(run.Changes.Kinds.Count > 0 ? ListingRunShareWithRingChanges : ListingRunShare)
-            ? run with { Lists = new ListOptions(random.BetweenMs(20, 500), random.Pick([1, 3, 100])) }
+            ? run with { Lists = NextOptions(random) }
             : run;
     }
+
+    private static ListOptions NextOptions(Random random) =>
+        new(random.BetweenMs(20, 500), random.Pick([1, 3, 100])) { FilterShare = 0.5, UsesIndex = random.Chance(0.7) };
 }

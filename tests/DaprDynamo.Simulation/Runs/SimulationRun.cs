@@ -67,7 +67,7 @@ internal sealed partial class SimulationRun
         var keys = KeysOf(options);
         _longPartition = new LongNetworkPartition(_simulator, _cluster, _operator, options, keys, streams.Open("long cut"));
         _monitors = new InvariantMonitors(_simulator, _cluster, options, _history);
-        _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
+        _lister = new SimulatedLister(_simulator, _cluster, _history, options.Lists, streams);
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
         _transactions = options.Transactions is { } transactions
             ? new(_simulator, _cluster, options, transactions, streams.Open("transaction clients"))

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
+using DaprDynamo.Simulation.Clients;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Runs;
@@ -25,6 +26,34 @@ public class CheckerTests
         run.HoldEverywhere(both);
 
         run.AssertPasses();
+    }
+
+    // The first write is replaced at 1.5 s, and the third begins at 2 s and gets no response.
+    [Theory]
+    [InlineData(1, 0.6, 0.9, true, false)]
+    [InlineData(1, 0.6, 1.2, true, true)]
+    [InlineData(1, 1.6, 1.9, false, true)]
+    [InlineData(2, 0.6, 0.9, false, true)]
+    [InlineData(2, 1.6, 1.9, true, false)]
+    [InlineData(2, 1.6, 2.1, true, true)]
+    [InlineData(3, 1.6, 2.1, true, true)]
+    public void Filtered_listing_follows_the_values_of_its_time(int value, double fromSeconds, double toSeconds, bool mayList, bool mayOmit)
+    {
+        var run = new HandMadeRun();
+        run.Put(VersionVector.Empty, First);
+        run.Put(HandMadeRun.Context(First), Second);
+        run.Put(HandMadeRun.Context(First, Second), dot: null);
+        var list = new ReceivedListing(TimeSpan.FromSeconds(fromSeconds))
+        {
+            EndedAt = TimeSpan.FromSeconds(toSeconds),
+            Filter = new([(value, value)]),
+        };
+
+        Assert.Equal(mayOmit, Passes());
+        list.Keys.Add(HandMadeRun.SomeKey);
+        Assert.Equal(mayList, Passes());
+
+        bool Passes() => !new ListingsAreComplete().Check(run.ToCheckedRun() with { Listings = [list] }).Any();
     }
 
     [Fact]

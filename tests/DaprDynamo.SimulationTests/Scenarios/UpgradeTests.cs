@@ -29,9 +29,11 @@ public class UpgradeTests
 
         Assert.Equal(OperationStatus.Written, scenario.Execute(nodes[0], Overwrite).Status);
         Assert.DoesNotContain(nodes, IsMarked);
+        Assert.DoesNotContain(nodes, static node => node.Engine is { Keys.SupportsFilters: true });
 
         nodes[2].Start();
         RunUntilNewFormatsAreUsed(scenario);
+        Assert.All(nodes, static node => Assert.True(node.Engine!.Keys.SupportsFilters));
     }
 
     [Fact]
