@@ -30,8 +30,7 @@ internal sealed class PostgresCluster : IAsyncDisposable
 
     private PostgresCluster(string programs) => _programs = programs;
 
-    public static bool IsInstalled =>
-        Programs.Find("initdb") is not null || (Directory.Exists(DebianFolder) && File.Exists(Path.Combine(FindPrograms(), "initdb")));
+    public static bool IsInstalled => DebianPrograms is not null || Programs.Find("initdb") is not null;
 
     public string ConnectionString => $"host={Host} port={_port} user={User} dbname=postgres sslmode=disable";
 
@@ -41,10 +40,16 @@ internal sealed class PostgresCluster : IAsyncDisposable
     /// <summary>The CPU time of all processes of the three servers, including those that have exited.</summary>
     public TimeSpan ProcessorTime => _servers.Aggregate(TimeSpan.Zero, static (sum, server) => sum + ProcessorTimeOf(server.Id));
 
+    // Debian does not put the server's programs on the path, and links there may cover only some of them.
+    private static string? DebianPrograms => (Directory.Exists(DebianFolder) ? Directory.GetDirectories(DebianFolder) : [])
+        .Select(static version => Path.Combine(version, "bin"))
+        .Where(static folder => File.Exists(Path.Combine(folder, "initdb")))
+        .Max(StringComparer.Ordinal);
+
     public static async Task<PostgresCluster> StartAsync()
     {
         Needs.Linux("the CPU time of PostgreSQL's processes comes from /proc");
-        var cluster = new PostgresCluster(FindPrograms());
+        var cluster = new PostgresCluster(DebianPrograms ?? Path.GetDirectoryName(Needs.Program("initdb"))!);
         try
         {
             await cluster.StartServersAsync();
@@ -97,11 +102,6 @@ internal sealed class PostgresCluster : IAsyncDisposable
 
         _folder.Dispose();
     }
-
-    // Debian does not put the server's programs on the path.
-    private static string FindPrograms() => Programs.Find("initdb") is null && Directory.Exists(DebianFolder)
-        ? Path.Combine(Directory.GetDirectories(DebianFolder).Max(StringComparer.Ordinal)!, "bin")
-        : Path.GetDirectoryName(Needs.Program("initdb"))!;
 
     private static TimeSpan ProcessorTimeOf(int server)
     {
