@@ -21,8 +21,8 @@ internal sealed class FiltersRun(Devices devices, TimeSpan duration)
 
     public static Command CreateCommand()
     {
-        Option<int> keys = new("--keys") { Description = "How many values of 300 bytes are searched", DefaultValueFactory = _ => 100_000 };
-        Option<int> seconds = new("--seconds") { Description = "How long each measurement takes", DefaultValueFactory = _ => 10 };
+        var keys = NumberOption.Create("--keys", "How many values of 300 bytes are searched", 100_000, min: 2 * Devices.PerSite);
+        var seconds = NumberOption.Create("--seconds", "How long each measurement takes", 10, min: 1);
         Option<string?> cgroup = new("--cgroup")
         {
             Description = "A writable memory cgroup for the nodes with 256 MiB; without it, only their heap is limited",
@@ -31,13 +31,6 @@ internal sealed class FiltersRun(Devices devices, TimeSpan duration)
         {
             keys, seconds, cgroup,
         };
-        command.Validators.Add(parsed =>
-        {
-            if (parsed.GetValue(keys) < 2 * Devices.PerSite || parsed.GetValue(seconds) < 1)
-            {
-                parsed.AddError("--keys must be at least 200, and --seconds at least 1.");
-            }
-        });
         command.SetAction((parsed, _) =>
             new FiltersRun(new(parsed.GetValue(keys) / Devices.PerSite), TimeSpan.FromSeconds(parsed.GetValue(seconds)))
                 .RunAsync(parsed.GetValue(cgroup)));

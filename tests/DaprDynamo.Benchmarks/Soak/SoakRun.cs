@@ -33,10 +33,10 @@ internal sealed class SoakRun(SoakOptions options)
 
     public static Command CreateCommand()
     {
-        var minutes = CreateNumberOption("--minutes", "How long all phases take together", defaultValue: 45, min: 1);
-        var rate = CreateNumberOption("--rate", "How many requests clients send per second", defaultValue: 80, min: 1);
-        var valueSize = CreateNumberOption("--value-size", "The size of each value in bytes of JSON", defaultValue: 1000, min: 2);
-        var grace = CreateNumberOption("--grace", "The grace period in seconds; keys live half as long", defaultValue: 60, min: 4);
+        var minutes = NumberOption.Create("--minutes", "How long all phases take together", defaultValue: 45, min: 1);
+        var rate = NumberOption.Create("--rate", "How many requests clients send per second", defaultValue: 80, min: 1);
+        var valueSize = NumberOption.Create("--value-size", "The size of each value in bytes of JSON", defaultValue: 1000, min: 2);
+        var grace = NumberOption.Create("--grace", "The grace period in seconds; keys live half as long", defaultValue: 60, min: 4);
         Option<string?> node = new("--node") { Description = "A folder with the node to run; by default the one built with this program" };
         Option<string?> cgroup = new("--cgroup")
         {
@@ -51,19 +51,6 @@ internal sealed class SoakRun(SoakOptions options)
             parsed.GetValue(minutes), parsed.GetValue(rate), parsed.GetValue(valueSize), parsed.GetValue(grace), parsed.GetValue(node),
             parsed.GetValue(cgroup))).RunAsync());
         return command;
-    }
-
-    private static Option<int> CreateNumberOption(string name, string description, int defaultValue, int min)
-    {
-        Option<int> option = new(name) { Description = description, DefaultValueFactory = _ => defaultValue };
-        option.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token] && int.TryParse(token.Value, CultureInfo.InvariantCulture, out var value) && value < min)
-            {
-                result.AddError(Invariant($"{name} must be at least {min}."));
-            }
-        });
-        return option;
     }
 
     private static void PrintRow(string time, string phase, string nodes, Func<SoakFigure, string> cell, string failures) =>
