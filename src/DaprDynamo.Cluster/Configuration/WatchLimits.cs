@@ -30,14 +30,14 @@ public sealed record WatchLimits
     public int MaxPendingKeysPerStream { get; init; } = 1000;
 
     /// <summary>
-    /// How many recently emitted keys a watch stream remembers, to suppress duplicate events. Events for keys that it has forgotten may be
-    /// repeated.
+    /// How many recently emitted keys a watch stream remembers in full, to suppress duplicate events. Of earlier keys it keeps only
+    /// a summary.
     /// </summary>
     public int MaxDeduplicatedKeysPerStream { get; init; } = 1024;
 
     /// <summary>
     /// The maximum number of keys whose last event a node's watch streams remember in total, to suppress duplicate events. Each key takes
-    /// about 600 bytes. The limit may be exceeded for a few seconds.
+    /// about 600 bytes. The limit may be exceeded for a few seconds. During a burst, summaries may take as much memory again.
     /// </summary>
     public int MaxKeysForEventDeduplication { get; init; } = 32 * 1024;
 

@@ -32,7 +32,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
     /// <summary>
     /// How often the stream forgets old entries in the set of sent events that it uses to suppress duplicates. All responsive replicas log
-    /// the same change well within this time, so forgetting older entries causes no duplicate events.
+    /// the same change well within this time, so a stream that has not lagged for this long has met all entries of its older events.
     /// </summary>
     private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(5);
 
@@ -43,6 +43,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     private Deadline _nextCatchUpReadAt;
     private Deadline _nextEmittedStatesTrimAt;
     private bool _hasUnreadableKey;
+    private bool _hasLaggedSinceTrim;
 
     private bool HasCapacity => _pendingKeys.Count < node.Options.Watches.MaxPendingKeysPerStream;
 
@@ -73,7 +74,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
             var events = await CompleteReadsAsync();
             StartReads();
-            TrimDuplicateFilterIfDue();
+            TrimDuplicateFilter(cursor);
             if (!events.IsEmpty || keepAlive is null || keepAlive.Value.HasPassed(node.Time))
             {
                 yield return new(events, _pendingKeys.ResumePosition ?? cursor.Position);
@@ -203,15 +204,24 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
     /// <summary>
     /// Shrinks the stream's memory of emitted events, which suppresses duplicates, to this stream's share of the node's budget. Otherwise
-    /// every long-lived stream would hold a megabyte.
+    /// every long-lived stream would hold a megabyte. The summaries stay while the stream lags, because the logs that it has yet to read
+    /// repeat those changes. Only the streams that have summaries share their budget, so that idle watches do not shrink it.
     /// </summary>
-    private void TrimDuplicateFilterIfDue()
+    private void TrimDuplicateFilter(StreamCursor cursor)
     {
+        var budget = node.Options.Watches.MaxKeysForEventDeduplication;
+        var summaries = _emittedKeyStates.Summaries;
+        _hasLaggedSinceTrim |= !cursor.IsCaughtUpWithoutLoss || !HasCapacity;
         if (_nextEmittedStatesTrimAt.HasPassed(node.Time))
         {
-            _emittedKeyStates.Trim(node.Options.Watches.MaxKeysForEventDeduplication / hub.WatchCount);
+            _emittedKeyStates.Trim(budget / hub.WatchCount);
+            summaries.Trim(_hasLaggedSinceTrim ? int.MaxValue : 0);
+            _hasLaggedSinceTrim = false;
             _nextEmittedStatesTrimAt = Deadline.After(TrimInterval, node.Time);
         }
+
+        var sharers = hub.CountStreamsWithSummaries(_watch, hasSummaries: !summaries.IsEmpty);
+        summaries.Trim(budget * StateSummaries.CountPerState / Math.Max(sharers, 1));
     }
 
     /// <summary>

@@ -5,8 +5,8 @@ namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>
 /// Decides which event, if any, a key's change causes in a watch stream. Every replica logs the same change, so this class remembers the
-/// state that it last emitted for each key, and suppresses duplicates. Evicting a key from that memory can repeat an event, but never loses
-/// one. The class does no I/O.
+/// state that it last emitted for each key, and suppresses duplicates. An evicted state leaves a summary, which still does that. Forgetting
+/// the summary too can repeat an event, but never loses one. The class does no I/O.
 /// </summary>
 /// <param name="minKeys">
 /// The minimum number of recent keys to remember, unless <see cref="Trim"/> drops them. The maximum is twice this number.
@@ -15,6 +15,9 @@ internal sealed class EmittedStates(int minKeys)
 {
     private Dictionary<Key, WatchedKey> _recentStates = [];
     private Dictionary<Key, WatchedKey> _olderStates = [];
+
+    /// <summary>The summaries of evicted states. The caller limits their number.</summary>
+    internal StateSummaries Summaries { get; } = new();
 
     /// <summary>
     /// Returns whether a read of a key includes the change that the change logs reported, as far as the key's replicas have it. If not,
@@ -49,6 +52,7 @@ internal sealed class EmittedStates(int minKeys)
     internal bool MustReadChangedKey(Key key, PendingChange change) => change.Reason switch
     {
         ChangeReason.Renewal => false,
+        _ when Find(key) is null => Summaries.Find(key)?.Includes(change) != true,
         ChangeReason.Expiry => Find(key) is not { Coverage: ReplicaCoverage.All } last || !IncludesExpiry(last, change),
         _ => change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest,
     };
@@ -65,7 +69,10 @@ internal sealed class EmittedStates(int minKeys)
 
         // Emit no event if both the ETag and the causal context equal those of the last event. An equal ETag alone is not enough: the key
         // may have changed and changed back, and a client that read the value in between needs an event.
-        if (last is not null && last.Tag == next.Tag && last.Record.Context.Equals(next.Record.Context))
+        var isRepeated = last is null
+            ? Summaries.Find(key) is { } summary && summary.Digest == StateSummary.Of(key, next).Digest
+            : last.Tag == next.Tag && last.Record.Context.Equals(next.Record.Context);
+        if (isRepeated)
         {
             Remember(key, next);
             return null;
@@ -83,13 +90,13 @@ internal sealed class EmittedStates(int minKeys)
 
     /// <summary>
     /// Limits the memory used for remembering each key's last emitted state. The states are kept in two sets, recent and older. If there
-    /// are more than <paramref name="maxKeys"/> in total, this discards the older set, and the recent set becomes the older one.
+    /// are more than <paramref name="maxKeys"/> in total, this summarizes the older set, and the recent set becomes the older one.
     /// </summary>
     internal void Trim(int maxKeys)
     {
         if (_recentStates.Count + _olderStates.Count > maxKeys)
         {
-            ForgetOlderStates();
+            EvictOlderStates();
         }
     }
 
@@ -144,14 +151,19 @@ internal sealed class EmittedStates(int minKeys)
     {
         if (_recentStates.Count >= minKeys && !_recentStates.ContainsKey(key))
         {
-            ForgetOlderStates();
+            EvictOlderStates();
         }
 
         _recentStates[key] = state;
     }
 
-    private void ForgetOlderStates()
+    private void EvictOlderStates()
     {
+        foreach (var (key, state) in _olderStates)
+        {
+            Summaries.Add(key, state);
+        }
+
         _olderStates = _recentStates;
         _recentStates = [];
     }

@@ -32,6 +32,7 @@ internal sealed class WatchHub(NodeContext node)
     private readonly Lock _lock = new();
     private readonly WatchIndex _index = new();
     private readonly HashSet<ChangeWatch> _watches = [];
+    private readonly HashSet<ChangeWatch> _watchesWithSummaries = [];
     private readonly List<ChangeWatch> _matchingWatches = [];
     private readonly AsyncPulse _pollingStarted = new(node.Time);
     private volatile ImmutableSortedDictionary<string, FeedState> _feeds = NoFeeds;
@@ -92,6 +93,16 @@ internal sealed class WatchHub(NodeContext node)
         lock (_lock)
         {
             return new(watch.TakeBufferedChanges(), _feeds);
+        }
+    }
+
+    /// <summary>Records whether a stream holds <see cref="StateSummaries"/>, and returns how many streams do.</summary>
+    internal int CountStreamsWithSummaries(PrefixWatch watch, bool hasSummaries)
+    {
+        lock (_lock)
+        {
+            _ = hasSummaries ? _watchesWithSummaries.Add(watch) : _watchesWithSummaries.Remove(watch);
+            return _watchesWithSummaries.Count;
         }
     }
 
@@ -222,6 +233,7 @@ internal sealed class WatchHub(NodeContext node)
     {
         lock (_lock)
         {
+            _watchesWithSummaries.Remove(watch);
             var isRemoved = _watches.Remove(watch);
             if (isRemoved)
             {

@@ -243,6 +243,30 @@ public class EventKindTests
         Assert.All(readers, reader => Assert.Equal(events, reader.Events.Count));
     }
 
+    /// <summary>The stream reads each log in pages that are far longer than its memory of whole states, as with 50,000 real keys.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Burst_of_writes_and_expiries_is_reported_once_per_key(int nodes)
+    {
+        var limits = new WatchLimits { MaxDeduplicatedKeysPerStream = 4, MaxPendingKeysPerStream = 4, PageSizeBytes = 500 };
+        using var scenario = Scenario.Start(Engine with { Watches = limits }, nodes: nodes);
+        var first = scenario.Cluster.Nodes[0];
+        var keys = ManyKeys.Of(200);
+        var position = scenario.PositionAt(first);
+        var expiresAtMs = first.Engine!.ClusterTimeMs!.Value + 20_000;
+        foreach (var key in keys)
+        {
+            scenario.Execute(first, WriteKey.Put(key, null, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = expiresAtMs });
+        }
+
+        var reader = scenario.Watch(first, from: position);
+        scenario.RunSeconds(30);
+
+        Assert.Equal(400, reader.Events.Count);
+        Assert.All(keys, key => Assert.Equal([ChangeKind.Created, ChangeKind.Expired], reader.EventsFor(key).Select(each => each.Kind)));
+    }
+
     [Fact]
     public void Every_expiry_is_reported_even_if_the_index_is_unavailable_when_it_is_due()
     {
