@@ -1,6 +1,7 @@
 using System.Net;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Watches;
 
 namespace DaprDynamo.Client;
 
@@ -10,7 +11,30 @@ public sealed partial class DaprDynamoClient
     /// <summary>
     /// How long one long poll waits for a key to change, in seconds. It is shorter than the usual timeouts of sidecars and proxies.
     /// </summary>
-    private const int LongPollWaitSeconds = 30;
+    internal const int LongPollWaitSeconds = 30;
+
+    /// <summary>
+    /// Yields the values of the keys that start with a prefix, then <see cref="FollowItemKind.CaughtUp"/>, and then each change, until it
+    /// is cancelled. A caller that applies every item ends up with the store's contents.
+    /// </summary>
+    /// <remarks>
+    /// The client logs an outage and waits for its end. After a gap, it lists the keys again, and yields only the differences. Quick
+    /// changes are combined, so a slow caller gets the newest state. A renewal yields nothing. Values come from strong reads, which need a
+    /// majority of their replicas, so a key that gets only linearizable writes never returns to an older value.
+    /// </remarks>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="cancellationToken">Stops the enumeration.</param>
+    /// <exception cref="ArgumentException"><paramref name="prefix"/> contains an invalid character.</exception>
+    /// <exception cref="NotSupportedException">The serializer options have no metadata for <typeparamref name="T"/>.</exception>
+    /// <exception cref="DaprDynamoException">A node or a proxy rejected a request, for example because of its token.</exception>
+    public IAsyncEnumerable<FollowItem<T>> FollowAsync<T>(string prefix = "", CancellationToken cancellationToken = default)
+    {
+        KeyAddress.ValidateAndCountUtf8Bytes(prefix);
+
+        // Missing metadata is the program's fault, and would otherwise make every value unreadable.
+        _ = Values.MembersOf(typeof(T));
+        return PrefixFollower<T>.FollowAsync(() => new(_keyConnection, _watchReader, prefix, Json, _time), cancellationToken);
+    }
 
     /// <summary>
     /// Reports changes to the keys that start with a prefix, until the watch is cancelled. When a stream ends or is rejected, the watch
@@ -94,14 +118,29 @@ public sealed partial class DaprDynamoClient
     public async Task<Versioned<T>> WaitForChangeAsync<T>(
         string key, string? etag, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        var wait = KeyRequest.Read(key, ReadConsistency.Eventual, quorum) with
+        var wait = CreateLongPoll(key, etag, quorum);
+        return await Telemetry.ObserveAsync("WaitForChange", key, () => PollUntilChangedAsync<T>(wait, cancellationToken))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Sends one long poll. Unlike <see cref="WaitForChangeAsync"/>, it throws during an outage.</summary>
+    /// <returns>False if the key was unchanged until the poll ended.</returns>
+    internal Task<bool> PollOnceAsync(string key, string? etag, CancellationToken cancellationToken)
+    {
+        var wait = CreateLongPoll(key, etag, quorum: null);
+        return CallAsync(
+            "WaitForChange", wait, response => !IsUnchanged(wait, response) && response.ToRawRead().ETag != etag, cancellationToken);
+    }
+
+    private static KeyRequest CreateLongPoll(string key, string? etag, int? quorum) =>
+        KeyRequest.Read(key, ReadConsistency.Eventual, quorum) with
         {
             IfNoneMatch = etag is null ? null : EntityTags.Parse(etag),
             WaitSeconds = LongPollWaitSeconds,
         };
-        return await Telemetry.ObserveAsync("WaitForChange", key, () => PollUntilChangedAsync<T>(wait, cancellationToken))
-            .ConfigureAwait(false);
-    }
+
+    private static bool IsUnchanged(KeyRequest wait, KeyResponse response) =>
+        response.Status == HttpStatusCode.NotModified || (wait.IfNoneMatch is null && response.IsNotFound);
 
     private async Task<Versioned<T>> PollUntilChangedAsync<T>(KeyRequest wait, CancellationToken cancellationToken)
     {
@@ -111,7 +150,7 @@ public sealed partial class DaprDynamoClient
             try
             {
                 using var response = await _keyConnection.SendAtMostOnceAsync(wait, cancellationToken).ConfigureAwait(false);
-                if (response.Status != HttpStatusCode.NotModified && (wait.IfNoneMatch is not null || !response.IsNotFound))
+                if (!IsUnchanged(wait, response))
                 {
                     return response.ToGetResult<T>(Json);
                 }

@@ -84,6 +84,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// </summary>
     internal KeyConnection KeyConnection => _keyConnection;
 
+    internal TimeProvider Time => _time;
+
     private ClientTelemetry Telemetry => _keyConnection.Telemetry;
 
     private ValueJson Values => ValueJson.For(Json);
@@ -184,6 +186,10 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         var delete = KeyRequest.Delete(key, clock, quorum);
         return await CallAsync("Delete", delete, KeyResults.ToDeleteResult, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Reads a key's JSON with a strong read, whatever the application's <see cref="Json"/> options are.</summary>
+    internal Task<Versioned<RawJson>> GetRawAsync(string key, CancellationToken cancellationToken) =>
+        CallAsync("Get", KeyRequest.Read(key, ReadConsistency.Strong, quorum: null), KeyResults.ToRawRead, cancellationToken);
 
     /// <summary>Executes a call that consists of one request for one key.</summary>
     private Task<T> CallAsync<T>(

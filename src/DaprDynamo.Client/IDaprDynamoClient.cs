@@ -160,6 +160,9 @@ public interface IDaprDynamoClient
     /// <inheritdoc cref="DaprDynamoClient.DeleteRangeAsync"/>
     Task<long> DeleteRangeAsync(KeyRange range, bool isDryRun = false, CancellationToken cancellationToken = default);
 
+    /// <inheritdoc cref="DaprDynamoClient.FollowAsync"/>
+    IAsyncEnumerable<FollowItem<T>> FollowAsync<T>(string prefix = "", CancellationToken cancellationToken = default);
+
     /// <inheritdoc cref="DaprDynamoClient.WatchAsync"/>
     IAsyncEnumerable<ChangedKey> WatchAsync(string prefix = "", string? from = null, CancellationToken cancellationToken = default);
 

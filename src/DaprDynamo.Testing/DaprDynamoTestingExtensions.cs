@@ -1,6 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Routing;
+using DaprDynamo.Client.Settings;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
@@ -16,6 +17,7 @@ public static class DaprDynamoTestingExtensions
     /// other options, their token and their HTTP handlers, but use no proxy. The application also gets
     /// <see cref="DaprDynamoTestCluster.Time"/> as its <see cref="TimeProvider"/>, unless it has another one than the system's.
     /// </summary>
+    /// <remarks>It cannot redirect <c>AddDaprDynamoConfiguration</c>, which loads before the services exist.</remarks>
     /// <param name="services">The application's services. The clients can be registered before or after this call.</param>
     /// <param name="cluster">The cluster.</param>
     /// <param name="clientKey">
@@ -45,6 +47,10 @@ public static class DaprDynamoTestingExtensions
     }
 
     /// <inheritdoc cref="UseDaprDynamo(IServiceCollection, DaprDynamoTestCluster, string)" path="/summary"/>
+    /// <remarks>
+    /// It also redirects <c>AddDaprDynamoConfiguration</c>; with a key, only for the connection string of that name. For that, the
+    /// application must pass its <c>args</c> to its builder. Otherwise, building the host throws <see cref="InvalidOperationException"/>.
+    /// </remarks>
     /// <param name="host">The host of a <c>WebApplicationFactory</c>.</param>
     /// <param name="cluster">The cluster.</param>
     /// <param name="clientKey">
@@ -55,7 +61,18 @@ public static class DaprDynamoTestingExtensions
     {
         ArgumentNullException.ThrowIfNull(host);
         ArgumentNullException.ThrowIfNull(cluster);
-        return host.ConfigureServices(services => services.UseDaprDynamo(cluster, clientKey));
+        host.UseSetting(SettingsClients.RedirectionSetting(clientKey), string.Join(',', cluster.Addresses));
+        return host.ConfigureServices(services =>
+        {
+            if (SettingsClients.Find(services)?.HasUnredirected(clientKey) == true)
+            {
+                throw new InvalidOperationException(
+                    "AddDaprDynamoConfiguration has read the application's own cluster, because the test's settings did not reach it. "
+                    + "Pass the program's args to its builder, as in WebApplication.CreateBuilder(args).");
+            }
+
+            services.UseDaprDynamo(cluster, clientKey);
+        });
     }
 
     // The client may be registered later, so the check runs whenever a client's options are built. It covers the options of all clients,
@@ -85,9 +102,7 @@ public static class DaprDynamoTestingExtensions
         {
             if (key is null || key == name)
             {
-                options.Nodes = [.. cluster.Addresses];
-                options.BaseAddress = null;
-                options.DaprAppId = null;
+                options.RedirectTo(cluster.Addresses);
             }
         }
     }

@@ -173,7 +173,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, overload, pages, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes),
-    RangesRun.CreateCommand(threeNodes, manyKeys, baseline), FiltersRun.CreateCommand(),
+    RangesRun.CreateCommand(threeNodes, manyKeys, baseline), FiltersRun.CreateCommand(), FollowRun.CreateCommand(threeNodes),
     ActorsRun.CreateCommand(), FairnessRun.CreateCommand(), CallersRun.CreateCommand(threeNodes, roundSeconds),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),

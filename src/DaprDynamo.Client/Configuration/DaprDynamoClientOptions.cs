@@ -151,6 +151,9 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
         }
     }
 
+    /// <summary>Replaces the addresses, of whichever kind, with those of a test cluster.</summary>
+    internal void RedirectTo(IEnumerable<string> nodes) => (Nodes, BaseAddress, DaprAppId) = ([.. nodes], null, null);
+
     /// <summary>Whether the node's URL is one of the addresses in these options, as opposed to a discovered address.</summary>
     internal bool IsConfigured(NodeAddress node) => ConfiguredNodes.Any(named => named.Uri == node.Uri);
 

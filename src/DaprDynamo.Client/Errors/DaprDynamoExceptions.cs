@@ -65,6 +65,9 @@ public class DaprDynamoException : Exception
         Status: null or HttpStatusCode.NotFound or HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError,
     };
 
+    /// <summary>Whether a read may succeed later: the failure is transient, or a node has failed, as without a quorum.</summary>
+    internal bool IsOutage => IsTransient || Status >= HttpStatusCode.InternalServerError;
+
     /// <summary>
     /// Sets <see cref="Outcome"/> after the exception was created, for example to the outcome of a whole client call that sent several
     /// requests.

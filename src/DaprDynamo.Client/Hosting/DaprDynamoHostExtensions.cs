@@ -62,20 +62,63 @@ public static class DaprDynamoHostExtensions
         this IHostApplicationBuilder builder, string name, Action<DaprDynamoClientOptions>? configure = null) =>
         RegisterClientFromConfiguration(builder, name, isKeyed: true, configure);
 
-    private static IHttpClientBuilder RegisterClientFromConfiguration(
-        IHostApplicationBuilder builder, string connectionName, bool isKeyed, Action<DaprDynamoClientOptions>? configure)
+    /// <summary>Applies a connection's settings and its connection string, if it has one.</summary>
+    internal static void ReadOptions(IConfiguration configuration, string connectionName, DaprDynamoClientOptions options)
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
-        var configuration = builder.Configuration;
-        string? Setting(string name) => configuration[$"{Section}:{connectionName}:{name}"] ?? configuration[$"{Section}:{name}"];
-        bool? Flag(string name) => Setting(name) switch
+        string? Setting(string name) => ReadSetting(configuration, connectionName, name);
+        bool? Flag(string name) => ReadFlag(configuration, connectionName, name);
+
+        options.BearerToken = Setting(nameof(options.BearerToken));
+        if (Setting(nameof(options.TimeoutMs)) is { } timeout)
+        {
+            options.TimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var timeoutMs)
+                ? timeoutMs
+                : throw new InvalidOperationException(
+                    $"'{Section}:{nameof(options.TimeoutMs)}' is '{timeout}', not a number of milliseconds.");
+        }
+
+        // Ignoring this would make updates need a majority, and only an outage would reveal that.
+        if (string.Equals(Setting("UpdateMode"), "Merge", StringComparison.OrdinalIgnoreCase))
+        {
+            throw new InvalidOperationException($"'{Section}:UpdateMode' is not a setting. Remove it, and call MergeAsync to merge.");
+        }
+
+        options.ConfiguredNodesOnly = Flag(nameof(options.ConfiguredNodesOnly)) ?? options.ConfiguredNodesOnly;
+        options.RecordKeys = Flag(nameof(options.RecordKeys)) ?? options.RecordKeys;
+        options.CombineRequests = Flag(nameof(options.CombineRequests)) ?? options.CombineRequests;
+        ApplyConnectionString(options, connectionName, configuration.GetConnectionString(connectionName));
+    }
+
+    internal static void RequireAddress(DaprDynamoClientOptions options, string connectionName)
+    {
+        if (options.BaseAddress is null && options.Nodes.Count == 0)
+        {
+            throw new InvalidOperationException(
+                $"No DaprDynamo address is configured. Set 'ConnectionStrings:{connectionName}' or, "
+                + "with Aspire, call WithReference in the app host.");
+        }
+    }
+
+    internal static bool HasHealthChecks(IConfiguration configuration, string connectionName) =>
+        !string.Equals(ReadSetting(configuration, connectionName, DisableHealthChecks), "true", StringComparison.OrdinalIgnoreCase);
+
+    private static string? ReadSetting(IConfiguration configuration, string connectionName, string name) =>
+        configuration[$"{Section}:{connectionName}:{name}"] ?? configuration[$"{Section}:{name}"];
+
+    private static bool? ReadFlag(IConfiguration configuration, string connectionName, string name) =>
+        ReadSetting(configuration, connectionName, name) switch
         {
             null => null,
             var text when bool.TryParse(text, out var isSet) => isSet,
             var text => throw new InvalidOperationException($"'{Section}:{name}' is '{text}', not true or false."),
         };
 
+    private static IHttpClientBuilder RegisterClientFromConfiguration(
+        IHostApplicationBuilder builder, string connectionName, bool isKeyed, Action<DaprDynamoClientOptions>? configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
+        var configuration = builder.Configuration;
         var key = isKeyed ? connectionName : null;
         var isRepeated = builder.Services.HasClient(key);
         void Configure(DaprDynamoClientOptions options)
@@ -88,25 +131,7 @@ public static class DaprDynamoHostExtensions
                 options.BaseAddress = null;
             }
 
-            options.BearerToken = Setting(nameof(options.BearerToken));
-            if (Setting(nameof(options.TimeoutMs)) is { } timeout)
-            {
-                options.TimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var timeoutMs)
-                    ? timeoutMs
-                    : throw new InvalidOperationException(
-                        $"'{Section}:{nameof(options.TimeoutMs)}' is '{timeout}', not a number of milliseconds.");
-            }
-
-            // Ignoring this would make updates need a majority, and only an outage would reveal that.
-            if (string.Equals(Setting("UpdateMode"), "Merge", StringComparison.OrdinalIgnoreCase))
-            {
-                throw new InvalidOperationException($"'{Section}:UpdateMode' is not a setting. Remove it, and call MergeAsync to merge.");
-            }
-
-            options.ConfiguredNodesOnly = Flag(nameof(options.ConfiguredNodesOnly)) ?? options.ConfiguredNodesOnly;
-            options.RecordKeys = Flag(nameof(options.RecordKeys)) ?? options.RecordKeys;
-            options.CombineRequests = Flag(nameof(options.CombineRequests)) ?? options.CombineRequests;
-            ApplyConnectionString(options, connectionName, configuration.GetConnectionString(connectionName));
+            ReadOptions(configuration, connectionName, options);
             configure?.Invoke(options);
         }
 
@@ -115,23 +140,15 @@ public static class DaprDynamoHostExtensions
             : builder.Services.AddDaprDynamoClient(Configure);
 
         // Check for a missing address in PostConfigure, after all configuration has run, because a later call may still supply the address.
-        builder.Services.PostConfigure<DaprDynamoClientOptions>(key ?? Options.DefaultName, options =>
-        {
-            if (options.BaseAddress is null && options.Nodes.Count == 0)
-            {
-                throw new InvalidOperationException(
-                    $"No DaprDynamo address is configured. Set 'ConnectionStrings:{connectionName}' or, "
-                    + "with Aspire, call WithReference in the app host.");
-            }
-        });
-        var isDisabled = string.Equals(Setting(DisableHealthChecks), bool.TrueString, StringComparison.OrdinalIgnoreCase);
-        SetHealthCheck(builder.Services, key, isEnabled: !isDisabled);
-        if (Flag(DisableTracing) != true)
+        builder.Services.PostConfigure<DaprDynamoClientOptions>(
+            key ?? Options.DefaultName, options => RequireAddress(options, connectionName));
+        SetHealthCheck(builder.Services, key, HasHealthChecks(configuration, connectionName));
+        if (ReadFlag(configuration, connectionName, DisableTracing) != true)
         {
             builder.Services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(DaprDynamoClient.TelemetryName));
         }
 
-        if (Flag(DisableMetrics) != true)
+        if (ReadFlag(configuration, connectionName, DisableMetrics) != true)
         {
             builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(DaprDynamoClient.TelemetryName));
         }

@@ -7,6 +7,6 @@ internal static class Backoff
     private const int MaxDelayMs = 1_000;
 
     /// <summary>Returns the delay before the next attempt, given the number of attempts so far (1 or more).</summary>
-    internal static TimeSpan DelayAfterAttempts(int tries) =>
-        TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * Math.Min(MaxDelayMs, InitialDelayMs * Math.Pow(2, tries - 1)));
+    internal static TimeSpan DelayAfterAttempts(int tries, int maxDelayMs = MaxDelayMs) =>
+        TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * Math.Min(maxDelayMs, InitialDelayMs * Math.Pow(2, tries - 1)));
 }

@@ -145,6 +145,9 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     internal Versioned<T> ReadEntry<T>(KeyEntryResponse entry, JsonSerializerOptions json) =>
         ToVersioned(Deserialize<T>(entry.Key, entry.Value ?? throw ToException(), json), entry, entry.ETag);
 
+    /// <summary>Like <see cref="ReadEntry"/>, without deserializing the values.</summary>
+    internal Versioned<RawJson> ReadRawEntry(KeyEntryResponse entry) => ToVersioned(entry.Value ?? throw ToException(), entry, entry.ETag);
+
     /// <summary>Returns the value that a successful write stored, with the version from this response.</summary>
     internal Versioned<T> ToWriteResult<T>(T value) => ToVersioned([value], State, Tag?.ToString());
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
 
@@ -14,6 +15,9 @@ internal static class KeyResults
         { IsNotFound: true } => response.ToEmptyResult<T>(),
         _ => throw response.ToException(),
     };
+
+    internal static Versioned<RawJson> ToRawRead(this KeyResponse response) =>
+        response.Status == HttpStatusCode.OK || response.IsNotFound ? response.ToRawGetResult() : throw response.ToException();
 
     internal static CreateResult<T> ToCreateResult<T>(
         this KeyResponse response, T value, JsonSerializerOptions json) => response.Status switch

@@ -44,6 +44,17 @@ internal sealed class RangeReader
         JsonSerializerOptions json, CancellationToken cancellationToken) =>
         FillPageAsync(EntriesOf, (response, entry) => ToPair<T>(response, entry, json), static pair => pair.Key, cancellationToken);
 
+    /// <summary>Reads the values after a key with one request, and does not deserialize them. The page can be short or empty.</summary>
+    internal async Task<RangePage<(string Key, Versioned<RawJson> Current)>> ReadRawPageAsync(
+        string after, CancellationToken cancellationToken)
+    {
+        var request = CreateRequest(
+            after, (KeyApi.LimitParameter, ValuesPerPage.ToString(CultureInfo.InvariantCulture)), (KeyApi.ValuesParameter, "true"));
+        using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        var page = EntriesOf(response);
+        return new([.. page.Keys.Select(entry => (entry.Key, response.ReadRawEntry(entry)))], page.Next);
+    }
+
     internal async Task<long> CountAsync(CancellationToken cancellationToken)
     {
         var count = 0L;

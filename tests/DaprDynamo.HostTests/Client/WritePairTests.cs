@@ -23,6 +23,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
     [
         "GetAsync", "ListAsync", "ListFolderAsync", "ListPageAsync", "WatchAsync", "GetWatchPositionAsync", "WaitForChangeAsync",
         "ListRangeAsync", "ListRangePageAsync", "AcquireLockAsync", "TryAcquireLockAsync", "FindAsync", "FindPageAsync", "CountAsync",
+        "FollowAsync",
     ];
 
     /// <summary>Each write returns what its caller learns about its effect.</summary>

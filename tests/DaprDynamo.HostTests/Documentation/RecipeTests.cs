@@ -22,12 +22,14 @@ namespace DaprDynamo.HostTests.Documentation;
 public sealed partial class RecipeTests : IAsyncLifetime
 {
     private const string ShopToken = "the-token-of-the-named-client";
+    private const string ReaderToken = "the-token-of-the-reading-client";
 
     // The blocks that cannot run alone, each by a text that only it contains, and the test that runs it or the reason why none does.
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
         ["AddEndpointFilter"] = nameof(Rate_limiter_rejects_requests_over_the_limit_until_the_window_ends),
-        ["GetWatchPositionAsync"] = nameof(Watch_recipe_survives_a_start_during_an_outage),
+        ["FollowAsync"] = nameof(Watch_recipe_survives_a_start_during_an_outage),
+        ["AddDaprDynamoConfiguration"] = nameof(Settings_recipe_follows_a_key_that_its_token_may_only_read),
         ["WebApplicationFactory<Program>"] = "TestingPackageTests, because the factory needs an application project",
     };
 
@@ -55,6 +57,9 @@ public sealed partial class RecipeTests : IAsyncLifetime
         options.Settings["ApiToken"] = ExampleServers.ApiToken;
         options.Settings["ClusterToken"] = ExampleServers.ClusterToken;
         options.Settings["Clients:shop:Tokens:0"] = ShopToken;
+        options.Settings["Clients:reader:Tokens:0"] = ReaderToken;
+        options.Settings["Clients:reader:Read:0"] = "shop/settings";
+        options.Settings["Clients:reader:Read:1"] = "orders/";
         foreach (var (index, prefix) in ShopPrefixes.Index())
         {
             options.Settings[$"Clients:shop:Write:{index}"] = prefix;
@@ -224,11 +229,34 @@ public sealed partial class RecipeTests : IAsyncLifetime
     public async Task Watch_recipe_reports_a_change_during_the_listing()
     {
         await Shop.OverwriteAsync("orders/1", "listed");
-        var code = Recipe("List and watch")[0]
-            .Replace("Console.WriteLine(key);", """await client.OverwriteAsync("orders/2", "late");""", StringComparison.Ordinal)
-            .Replace("Console.WriteLine(", """if ((testResult = current.Value) is "late") return; _ = (""", StringComparison.Ordinal);
+        var code = Recipe("List and watch")[0].Replace("Console.WriteLine(", """
+            if (item.Key == "orders/1") testOutput(item);
+            if (orders.TryGetValue("orders/2", out var late) && (testResult = late.Value) is not null) return;
+            _ = (
+            """, StringComparison.Ordinal);
+        var example = new CSharpExample(code) { Output = _ => Shop.OverwriteAsync("orders/2", "late").GetAwaiter().GetResult() };
 
-        Assert.Equal("late", await new CSharpExample(code).RunAsync(Shop));
+        Assert.Equal("late", await example.RunAsync(CreateClient(ReaderToken, LongTimeouts.ClientTimeoutMs)));
+    }
+
+    [Fact]
+    public async Task Settings_recipe_follows_a_key_that_its_token_may_only_read()
+    {
+        await Shop.OverwriteAsync("shop/settings", new { Checkout = new { MaxItems = 50 } });
+        var builder = CreateBuilder();
+        builder.Configuration["ConnectionStrings:store"] = $"{_cluster.ConnectionString};Token={ReaderToken}";
+        var code = Recipe("Settings")[0].Replace("class ", """
+            testResult = new Func<IServiceProvider, int>(services =>
+                services.GetRequiredService<Microsoft.Extensions.Options.IOptionsMonitor<CheckoutOptions>>().CurrentValue.MaxItems);
+            class
+            """ + " ", StringComparison.Ordinal);
+        var readMaxItems = (Func<IServiceProvider, int>)(await new CSharpExample(code).RunAsync(builder: builder))!;
+        await using var app = builder.Build();
+        Assert.Equal(50, readMaxItems(app.Services));
+
+        await Shop.OverwriteAsync("shop/settings/production", new { Checkout = new { MaxItems = 7 } });
+
+        await Poll.UntilAsync(() => readMaxItems(app.Services) == 7, () => "The options have not changed.");
     }
 
     [Fact]
@@ -239,14 +267,16 @@ public sealed partial class RecipeTests : IAsyncLifetime
         var (logger, output) = (new FakeLogger(), new ConcurrentQueue<object>());
         using var stopping = new CancellationTokenSource();
         var code = Recipe("List and watch")[0].Replace("Console.WriteLine(", "testOutput(", StringComparison.Ordinal);
-        var example = new CSharpExample(code) { Logger = logger, Output = output.Enqueue, Stopping = stopping.Token };
+        var example = new CSharpExample(code) { Output = output.Enqueue, Stopping = stopping.Token };
+        using var http = new HttpClient();
+        var options = new DaprDynamoClientOptions { Nodes = [.. _cluster.Addresses], BearerToken = ShopToken, TimeoutMs = 2000 };
 
-        var running = example.RunAsync(CreateClient(ShopToken, timeoutMs: 2000));
+        var running = example.RunAsync(new(http, options, time: null, logger));
         try
         {
             await Poll.UntilAsync(() => running.IsCompleted || logger.Collector.Count > 0, () => "The recipe has not noticed the outage.");
             await _cluster.StartAllAsync();
-            await Poll.UntilAsync(() => running.IsCompleted || output.Contains("orders/1"), () => "The recipe has not listed the order.");
+            await Poll.UntilAsync(() => running.IsCompleted || output.Count == 2, () => "The recipe has not listed the order.");
         }
         finally
         {
@@ -254,7 +284,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
         }
 
         await running.ContinueWith(ended => Assert.Null(ended.Exception), TaskScheduler.Default);
-        Assert.Contains("orders/1", output);
+        Assert.Equal(["Value: 1 orders", "CaughtUp: 1 orders"], output);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public partial class LayerTests
         [Client] =
         [
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Filters", "Updates", "Batches", "Transactions", "Watches",
-            "Locks", RootFolder, "Caching", "Admin", "Hosting",
+            "Locks", RootFolder, "Caching", "Admin", "Hosting", "Settings",
         ],
         ["DaprDynamo.Backup"] =
             ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats", "Archives", "Following"],

@@ -15,12 +15,14 @@ public sealed class PackageFloorTests
     [InlineData("Contracts", "net8.0", "Microsoft.Bcl.Memory 9.0.14", "System.Text.Json 9.0.0")]
     [InlineData(
         "Client", "net10.0", "Microsoft.AspNetCore.DataProtection 8.0.31",
-        "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
+        "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Configuration.Json 8.0.1",
+        "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
         "Microsoft.Extensions.Hosting.Abstractions 8.0.1", "Microsoft.Extensions.Http 8.0.0",
         "OpenTelemetry.Api.ProviderBuilderExtensions 1.15.3")]
     [InlineData(
         "Client", "net8.0", "Microsoft.AspNetCore.DataProtection 8.0.31",
-        "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
+        "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Configuration.Json 8.0.1",
+        "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
         "Microsoft.Extensions.Hosting.Abstractions 8.0.1", "Microsoft.Extensions.Http 8.0.0",
         "OpenTelemetry.Api.ProviderBuilderExtensions 1.15.3", "System.Net.ServerSentEvents 10.0.0")]
     public void Package_requires_only_the_lowest_versions(string package, string framework, params string[] expected)

@@ -16,6 +16,7 @@ public sealed class ClientPackageTests : IDisposable
         using DaprDynamo.Client;
         using Microsoft.AspNetCore.DataProtection;
         using Microsoft.Extensions.Caching.Distributed;
+        using Microsoft.Extensions.Configuration;
         using Microsoft.Extensions.DependencyInjection;
         using Microsoft.Extensions.Logging;
 
@@ -36,6 +37,9 @@ public sealed class ClientPackageTests : IDisposable
             Console.WriteLine($"change {change.Key}");
             break;
         }
+
+        await store.OverwriteAsync("settings", new { MaxItems = 5 });
+        Console.WriteLine($"setting {new ConfigurationBuilder().AddDaprDynamo(store, "settings").Build()["MaxItems"]}");
 
         var cache = provider.GetRequiredService<IDistributedCache>();
         var protector = provider.GetDataProtector("sessions");
@@ -109,7 +113,7 @@ public sealed class ClientPackageTests : IDisposable
 
         string[] expected =
         [
-            "value tea", "change carts/ann", "session signed in", "connections 00:00:02 00:02:00", "loggers 0",
+            "value tea", "change carts/ann", "setting 5", "session signed in", "connections 00:00:02 00:02:00", "loggers 0",
             $"versions {dotnet} {Version.Parse(httpVersion).Major}",
         ];
         Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace DaprDynamo.Client.Settings;
+
+/// <summary>
+/// The clients of one application's settings sources. These load before the application's container exists, so each client has a container
+/// of its own, and keeps the options that it was created with.
+/// </summary>
+internal sealed class SettingsClients
+{
+    private const string AllConnections = "*";
+
+    private readonly List<(DaprDynamoClientOptions Options, DaprDynamoClient Client)> _clients = [];
+    private readonly HashSet<string> _unredirectedNames = new(StringComparer.Ordinal);
+    private readonly StartupLogger _logger = new();
+
+    /// <summary>The setting through which the testing package replaces the addresses of one connection, or of all for null.</summary>
+    internal static string RedirectionSetting(string? connectionName) => $"DaprDynamo:TestNodes:{connectionName ?? AllConnections}";
+
+    /// <returns>Null if the application has no source.</returns>
+    internal static SettingsClients? Find(IServiceCollection services) =>
+        (SettingsClients?)services.FirstOrDefault(static service => service.ServiceType == typeof(SettingsClients))?.ImplementationInstance;
+
+    internal static SettingsClients Of(IServiceCollection services)
+    {
+        if (Find(services) is { } registered)
+        {
+            return registered;
+        }
+
+        var clients = new SettingsClients();
+        services.AddSingleton(clients).AddHostedService(
+            provider => new StartupLogger.Attachment(clients._logger, provider.GetRequiredService<ILogger<DaprDynamoClient>>()));
+        return clients;
+    }
+
+    /// <summary>Whether a source has used the real addresses of one connection, or of any for null.</summary>
+    internal bool HasUnredirected(string? connectionName) =>
+        _unredirectedNames.Any(name => connectionName is null || name == connectionName);
+
+    /// <summary>Returns a client for a connection. Sources whose options are equal share one.</summary>
+    internal DaprDynamoClient GetOrCreate(IConfiguration configuration, string connectionName, Action<DaprDynamoClientOptions>? configure)
+    {
+        var testNodes = configuration[RedirectionSetting(connectionName)] ?? configuration[RedirectionSetting(null)];
+        var services = new ServiceCollection().AddSingleton<ILogger<DaprDynamoClient>>(_logger);
+        var http = services.AddDaprDynamoClient(Configure);
+        if (testNodes is null)
+        {
+            _unredirectedNames.Add(connectionName);
+        }
+        else
+        {
+            // A proxy cannot reach this machine's loopback ports.
+            http.UseSocketsHttpHandler(static (sockets, _) => sockets.UseProxy = false);
+        }
+
+        // The container is not disposed, because a source can be loaded again at any time. Its connections close when they are idle.
+        var provider = services.BuildServiceProvider();
+        var options = provider.GetRequiredService<IOptionsMonitor<DaprDynamoClientOptions>>().CurrentValue;
+        if (_clients.Find(known => AreEqual(known.Options, options)).Client is { } shared)
+        {
+            return shared;
+        }
+
+        _clients.Add((options, provider.GetRequiredService<DaprDynamoClient>()));
+        return _clients[^1].Client;
+
+        void Configure(DaprDynamoClientOptions target)
+        {
+            DaprDynamoHostExtensions.ReadOptions(configuration, connectionName, target);
+            configure?.Invoke(target);
+            if (testNodes is not null)
+            {
+                target.RedirectTo(testNodes.Split(','));
+            }
+
+            DaprDynamoHostExtensions.RequireAddress(target, connectionName);
+        }
+    }
+
+    private static bool AreEqual(DaprDynamoClientOptions one, DaprDynamoClientOptions other) =>
+        one.Nodes.SequenceEqual(other.Nodes, StringComparer.Ordinal) && one with { Nodes = other.Nodes } == other;
+}

@@ -1,0 +1,28 @@
+namespace DaprDynamo.Client;
+
+/// <summary>What a <see cref="FollowItem{T}"/> reports.</summary>
+public enum FollowItemKind
+{
+    /// <summary>The key has a value that the caller has not received yet.</summary>
+    Value,
+
+    /// <summary>The key was deleted, or has expired.</summary>
+    Removed,
+
+    /// <summary>The key's value cannot be read as the requested type, so any earlier value is outdated.</summary>
+    Unreadable,
+
+    /// <summary>All keys that existed at the start have been reported. This item occurs once, and has no key.</summary>
+    CaughtUp,
+}
+
+/// <summary>An item of <see cref="DaprDynamoClient.FollowAsync"/>.</summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+/// <param name="Kind">What the item reports.</param>
+/// <param name="Key">The key; empty for <see cref="FollowItemKind.CaughtUp"/>.</param>
+/// <param name="Current">The key's values. There are none unless the kind is <see cref="FollowItemKind.Value"/>.</param>
+public sealed record FollowItem<T>(FollowItemKind Kind, string Key, Versioned<T> Current)
+{
+    /// <summary>Why the value is <see cref="FollowItemKind.Unreadable"/>; null for the other kinds.</summary>
+    public Exception? Error { get; init; }
+}
