@@ -19,7 +19,7 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <remarks>
     /// The client logs an outage and waits for its end. After a gap, it lists the keys again, and yields only the differences. Quick
-    /// changes are combined, so a slow caller gets the newest state. A renewal yields nothing. Values come from strong reads, which need a
+    /// changes are combined, so a slow caller gets the newest state. A renewal yields nothing. Changes come from strong reads, which need a
     /// majority of their replicas, so a key that gets only linearizable writes never returns to an older value.
     /// </remarks>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>

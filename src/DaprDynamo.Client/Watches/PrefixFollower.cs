@@ -9,7 +9,8 @@ namespace DaprDynamo.Client.Watches;
 
 /// <summary>
 /// One enumeration of <see cref="DaprDynamoClient.FollowAsync"/>. It takes a position, lists the keys, and then reads those that the watch
-/// reports, until a gap makes it start again. All reads are strong, and run one after another, so no value is older than an earlier one.
+/// reports, until a gap makes it start again. Reads run one after another, and all that can replace a value are strong, so no value is
+/// older than an earlier one.
 /// </summary>
 internal sealed class PrefixFollower<T>(
     KeyConnection store, WatchReader watches, string prefix, JsonSerializerOptions json, TimeProvider time)
@@ -54,7 +55,7 @@ internal sealed class PrefixFollower<T>(
         var watching = Task.Run(() => WatchAsync(position, unread, ended.Token), CancellationToken.None);
         try
         {
-            await foreach (var item in ListDifferencesAsync(cancellationToken).ConfigureAwait(false))
+            await foreach (var item in ListDifferencesAsync(isFirst, cancellationToken).ConfigureAwait(false))
             {
                 yield return item;
             }
@@ -108,10 +109,14 @@ internal sealed class PrefixFollower<T>(
         }
     }
 
-    private async IAsyncEnumerable<FollowItem<T>> ListDifferencesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<FollowItem<T>> ListDifferencesAsync(
+        bool isFirst, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var unlisted = new HashSet<string>(_tags.Keys, StringComparer.Ordinal);
-        var reader = new RangeReader(store, new(prefix), new() { Consistency = ReadConsistency.Strong });
+
+        // A strong list takes half as long again, and is needed only to follow earlier values. The watch reports what a quorum misses.
+        var consistency = isFirst ? ReadConsistency.Eventual : ReadConsistency.Strong;
+        var reader = new RangeReader(store, new(prefix), new() { Consistency = consistency });
         for (var after = ""; after is not null;)
         {
             var page = await RetryAsync(() => reader.ReadRawPageAsync(after, cancellationToken), cancellationToken).ConfigureAwait(false);

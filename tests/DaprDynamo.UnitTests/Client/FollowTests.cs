@@ -23,6 +23,7 @@ public sealed class FollowTests : IAsyncLifetime, IDisposable
     private volatile Pipe? _stream;
     private volatile bool _isStreamClosed;
     private volatile bool _rejectsToken;
+    private int _lists;
 
     public FollowTests()
     {
@@ -206,12 +207,16 @@ public sealed class FollowTests : IAsyncLifetime, IDisposable
             return StubHandler.Json($"{{\"results\":[{string.Join(',', results)}]}}");
         }
 
-        if (request.RequestUri!.Query.Contains("consistency=strong", StringComparison.Ordinal))
+        if (request.RequestUri!.AbsolutePath != KeyApi.Path)
         {
+            return ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached);
+        }
+
+        if (request.RequestUri.Query.Contains("values=true", StringComparison.Ordinal))
+        {
+            Assert.Equal(Interlocked.Increment(ref _lists) > 1, request.RequestUri.Query.Contains("=strong", StringComparison.Ordinal));
             var entries = _values.Keys.Order(StringComparer.Ordinal).Select(key => $"{{\"key\":\"{key}\",{StateOf(key)}}}");
-            return request.RequestUri.AbsolutePath == KeyApi.Path
-                ? StubHandler.Json($"{{\"keys\":[{string.Join(',', entries)}],\"next\":null}}")
-                : ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached);
+            return StubHandler.Json($"{{\"keys\":[{string.Join(',', entries)}],\"next\":null}}");
         }
 
         if (!request.Headers.Contains(KeyApi.LastEventIdHeader))
