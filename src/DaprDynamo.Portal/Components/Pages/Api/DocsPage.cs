@@ -9,7 +9,9 @@ internal static class DocsPage
 {
     private const string ThemeCookie = "daprdynamo-theme";
 
+    // With Scalar's transitions, opening "Test Request" spends a second in style recalculation, instead of a quarter.
     private const string Css = """
+        *, ::before, ::after { transition: none !important; }
         :root { --scalar-font: Inter, system-ui, sans-serif; --scalar-font-code: "JetBrains Mono", monospace; }
         .back { display: block; padding: 12px 24px; font: 550 14px/1.5 var(--scalar-font); text-decoration: none;
             color: var(--scalar-color-1); background: var(--scalar-background-1);
