@@ -159,6 +159,11 @@ public sealed partial class DaprDynamoClient
         CancellationToken cancellationToken = default) =>
         ListEntriesAsync<T>(prefix, after, limit, readsAllReplicas, filter: "", cancellationToken);
 
+    /// <inheritdoc cref="RangeReader.ReadResponseAsync"/>
+    internal Task<KeyPageResponse<KeyEntryResponse>> ReadListResponseAsync(
+        KeyRange range, ListOptions options, CancellationToken cancellationToken) =>
+        new RangeReader(_keyConnection, range, options).ReadResponseAsync(cancellationToken);
+
     /// <summary>Like <see cref="ListPageAsync"/>, with a filter that is empty for all keys.</summary>
     internal Task<KeyEntryPage<T>> ListEntriesAsync<T>(
         string prefix, string after, int limit, bool readsAllReplicas, string filter, CancellationToken cancellationToken)

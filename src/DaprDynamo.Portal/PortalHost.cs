@@ -161,6 +161,7 @@ public static class PortalHost
         services.AddSingleton<PortalKeys>();
         services.AddSingleton<ReplicaReader>();
         services.AddSingleton<KeyPageReader>();
+        services.AddSingleton<MatchReader>();
         services.AddSingleton<KeyEventReader>();
         services.AddSingleton<KeyWatchHub>();
         services.AddSingleton<IStateSource>(provider => new ScopedStateSource(

@@ -70,6 +70,15 @@ internal sealed class RangeReader
         return count;
     }
 
+    /// <summary>Sends one request, and returns the node's page with values. It can be empty although more keys follow.</summary>
+    internal async Task<KeyPageResponse<KeyEntryResponse>> ReadResponseAsync(CancellationToken cancellationToken)
+    {
+        var limit = PageLimit.ToString(CultureInfo.InvariantCulture);
+        var request = CreateRequest(_options.After ?? "", (KeyApi.LimitParameter, limit), (KeyApi.ValuesParameter, "true"));
+        using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return PrefixOperations.RequireFiltered(EntriesOf(response), hasFilter: _options.Filter is not null);
+    }
+
     private static KeyPageResponse<string> NamesOf(KeyResponse response) => response.ReadBody(ApiJson.Context.KeyNamePageResponse);
 
     private static KeyPageResponse<KeyEntryResponse> EntriesOf(KeyResponse response) =>

@@ -101,6 +101,16 @@ public sealed class JsonLines
         return shown;
     }
 
+    /// <summary>Whether a line holds a string, a number, <c>true</c>, <c>false</c> or <c>null</c>.</summary>
+    internal bool IsScalar(JsonLine line) => _json.Span[line.Start] is not ((byte)'{' or (byte)'}' or (byte)'[' or (byte)']');
+
+    /// <summary>Like <see cref="NameOf"/>, but never truncated.</summary>
+    internal string? WholeNameOf(JsonLine line) =>
+        line.PropertyNameOffset < 0 ? null : Encoding.UTF8.GetString(_json.Span[line.PropertyNameOffset..(line.Start - 1)]);
+
+    /// <summary>Returns the JSON of a line's scalar, which is never truncated.</summary>
+    internal string WholeTextOf(JsonLine line) => Encoding.UTF8.GetString(_json.Span.Slice(line.Start, line.Length));
+
     private string DecodeTruncated(int start, int length)
     {
         var text = Encoding.UTF8.GetString(_json.Span.Slice(start, Math.Min(length, MaxTextLength)));

@@ -11,7 +11,8 @@ namespace DaprDynamo.Portal.Keys;
 /// </summary>
 /// <param name="pages">Reads pages of keys.</param>
 /// <param name="replicas">Compares replicas.</param>
-internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : IChangeSource, IDisposable
+/// <param name="matches">Evaluates value filters; null if no query has one.</param>
+internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas, MatchReader? matches = null) : IChangeSource, IDisposable
 {
     /// <summary>The number of keys after which the listing pauses until the user resumes it.</summary>
     internal const int KeysLoadedBeforeAutoPause = 10_000;
@@ -64,7 +65,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _stale.Clear();
         _rereadUpTo = "";
         var remaining = query.Filter(_current.Keys).Where(listed => !listed.IsFolder() && query.FolderOf(listed.Key) is null);
-        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly || query.Order != Order ? [] : [.. remaining] });
+        var canKeepKeys = !query.DivergentReplicasOnly && !query.HasValueFilter && query.Order == Order;
+        return ScanAsync(new() { Query = query, Keys = canKeepKeys ? [.. remaining] : [] });
     }
 
     /// <summary>Reads the loaded keys again, because changes may have been missed. A paused listing pauses at the same key.</summary>
@@ -217,13 +219,24 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
 
         var query = _current.Query;
-        var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
         while (_current.State == ListingState.Reading)
         {
-            var page = await pages.ReadAsync(query, _current.ScannedUpTo, pageSize, cancellationToken);
+            var (page, scan) = await ReadNextPageAsync(query, cancellationToken);
             var accepted = await FilterAsync(query, page.Keys, cancellationToken);
-            Publish(WithPage(_current, page, accepted));
+            Publish(WithPage(_current, page, accepted) with { Scan = scan ?? _current.Scan });
         }
+    }
+
+    private async Task<(KeysResponse Page, ValueScan? Scan)> ReadNextPageAsync(KeyQuery query, CancellationToken cancellationToken)
+    {
+        if (query.HasValueFilter)
+        {
+            var found = await matches!.ReadAsync(query, _current.ScannedUpTo, cancellationToken);
+            return (found.ToKeys(), found.Scan);
+        }
+
+        var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
+        return (await pages.ReadAsync(query, _current.ScannedUpTo, pageSize, cancellationToken), null);
     }
 
     /// <summary>
@@ -234,17 +247,17 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     {
         _prefixMatches.Clear();
         var start = query.SearchParts[0];
-        if (start.Length == 0)
+        if (start.Length == 0 || query.HasValueFilter)
         {
             return;
         }
 
         var starting = new KeyQuery { Prefix = query.Prefix + start, IsReversed = query.IsReversed };
         var page = await pages.ReadAsync(starting, "", KeyPageReader.PageSize, cancellationToken);
-        var matches = await FilterAsync(query, page.Keys, cancellationToken);
-        _prefixMatches.UnionWith(matches.Select(listed => listed.Key));
+        var found = await FilterAsync(query, page.Keys, cancellationToken);
+        _prefixMatches.UnionWith(found.Select(listed => listed.Key));
         var others = _current.Keys.Where(listed => !_prefixMatches.Contains(listed.Key));
-        Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, Order)] });
+        Publish(_current with { Keys = [.. others.Concat(found).OrderBy(listed => listed.Key, Order)] });
     }
 
     private async Task<List<ListedKeyResponse>> FilterAsync(

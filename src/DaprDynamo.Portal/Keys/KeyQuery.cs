@@ -19,6 +19,12 @@ public sealed partial record KeyQuery
     /// </summary>
     public string Search { get; init; } = "";
 
+    /// <summary>
+    /// The JSONPath filter that a value must match; empty for all keys. It can hold personal data, so it belongs in no URL of a page, and
+    /// in no log.
+    /// </summary>
+    public string ValueFilter { get; init; } = "";
+
     /// <summary>Whether to list only keys that have siblings.</summary>
     public bool ConflictsOnly { get; init; }
 
@@ -34,7 +40,12 @@ public sealed partial record KeyQuery
     internal FolderDelimiters? Delimiters { get; init; }
 
     /// <summary>Whether any condition other than the prefix is set.</summary>
-    public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
+    public bool HasFilterBeyondPrefix => HasValueFilter || HasFilterInPortal;
+
+    internal bool HasValueFilter => ValueFilter.Length > 0;
+
+    /// <summary>Whether any condition is set that the nodes do not evaluate.</summary>
+    internal bool HasFilterInPortal => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
 
     /// <summary>The literal texts before, between and after the wildcards of the search. There is at least one.</summary>
     internal string[] SearchParts => Array.ConvertAll(Wildcard.Split(Search), part => part.Replace(@"\*", "*", StringComparison.Ordinal));
@@ -49,8 +60,23 @@ public sealed partial record KeyQuery
         return Matches(key, SearchParts);
     }
 
+    /// <summary>Returns what is wrong with the value filter, and at which character; null if it is valid or empty.</summary>
+    internal string? FindValueFilterError()
+    {
+        try
+        {
+            _ = HasValueFilter ? Core.Filtering.ValueFilter.Parse(ValueFilter) : null;
+            return null;
+        }
+        catch (FormatException invalid)
+        {
+            return invalid.Message;
+        }
+    }
+
     /// <summary>
-    /// Returns the keys that meet all conditions except <see cref="DivergentReplicasOnly"/>, which requires reading their replicas.
+    /// Returns the keys that meet all conditions except <see cref="DivergentReplicasOnly"/> and <see cref="ValueFilter"/>, which require
+    /// reading them.
     /// </summary>
     internal IEnumerable<ListedKeyResponse> Filter(IEnumerable<ListedKeyResponse> keys)
     {

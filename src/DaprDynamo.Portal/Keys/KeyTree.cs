@@ -13,15 +13,17 @@ internal sealed class KeyTree : IChangeSource, IDisposable
     private readonly ChangeNotifier _subscribers = new();
     private readonly KeyPageReader _pages;
     private readonly ReplicaReader _replicas;
+    private readonly MatchReader _matches;
     private readonly Action<Task> _observe;
     private ImmutableDictionary<string, KeyListing> _openFolders = ImmutableDictionary<string, KeyListing>.Empty;
 
     /// <param name="pages">Reads pages of keys.</param>
     /// <param name="replicas">Compares replicas.</param>
+    /// <param name="matches">Evaluates value filters.</param>
     /// <param name="observe">Receives each scan that starts. Scans report their progress through notifications.</param>
-    internal KeyTree(KeyPageReader pages, ReplicaReader replicas, Action<Task> observe)
+    internal KeyTree(KeyPageReader pages, ReplicaReader replicas, MatchReader matches, Action<Task> observe)
     {
-        (_pages, _replicas, _observe) = (pages, replicas, observe);
+        (_pages, _replicas, _matches, _observe) = (pages, replicas, matches, observe);
         Root = CreateListing();
     }
 
@@ -149,7 +151,7 @@ internal sealed class KeyTree : IChangeSource, IDisposable
     private KeyListing CreateListing()
     {
         // The subscription ends with the listing, which only this tree references.
-        var listing = new KeyListing(_pages, _replicas);
+        var listing = new KeyListing(_pages, _replicas, _matches);
         _ = listing.Subscribe(() =>
         {
             Version++;

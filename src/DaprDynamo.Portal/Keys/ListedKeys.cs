@@ -39,6 +39,9 @@ public sealed record ListedKeys
     /// <summary>The number of partitions for which no replica responded. Their keys are missing from the list.</summary>
     public int MissingPartitions { get; init; }
 
+    /// <summary>Set if the nodes had to scan for any page of a value filter.</summary>
+    public ValueScan? Scan { get; init; }
+
     /// <summary>The error message if the listing failed; otherwise null.</summary>
     public string? Error { get; init; }
 

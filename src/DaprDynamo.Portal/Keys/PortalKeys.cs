@@ -2,6 +2,7 @@ using System.Text.Json;
 using DaprDynamo.Backup.Edits;
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Proxy;
 
 namespace DaprDynamo.Portal.Keys;
@@ -30,6 +31,14 @@ internal sealed class PortalKeys(FailoverHandler nodes)
     /// <summary>Reads a key.</summary>
     public Task<Versioned<JsonElement>> GetAsync(string key, int? quorum, CancellationToken cancellationToken) =>
         WrapArgumentErrorsAsync(() => _client.GetAsync<JsonElement>(key, ReadConsistency.Eventual, quorum, cancellationToken));
+
+    /// <summary>Reads one page of keys with their values.</summary>
+    public Task<KeyPageResponse<KeyEntryResponse>> FindAsync(string prefix, ListOptions options, CancellationToken cancellationToken) =>
+        WrapArgumentErrorsAsync(() => _client.ReadListResponseAsync(new(prefix), options, cancellationToken));
+
+    /// <summary>Counts the keys whose values match a filter.</summary>
+    public Task<long> CountAsync(string prefix, string filter, CancellationToken cancellationToken) =>
+        WrapArgumentErrorsAsync(() => _client.CountAsync(new(prefix), new() { Filter = filter }, cancellationToken));
 
     /// <summary>
     /// Creates a key without using consensus, so concurrent callers may all succeed and create siblings. Returns false if the key already

@@ -59,7 +59,7 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
         {
             var verb = RequestVerbs.OfMethod(context.Request.Method);
             var keys = request.IsCollection
-                ? $"keys matching {AuditLog.TruncateKey(Uri.UnescapeDataString(context.Request.QueryString.Value ?? ""))}"
+                ? $"keys matching {AuditLog.TruncateKey(DescribeQuery(context.Request.QueryString.Value ?? ""))}"
                 : $"key {AuditLog.TruncateKey(KeyOf(request))}";
             var query = context.Request.Query;
             var positions = PositionParameters.SelectMany(name => query[name]).OfType<string>().Where(key => key.Length > 0);
@@ -79,6 +79,14 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             renewals.Record(who, from, kind, what, OutcomeOf(context, "done"), KeyOf(request));
         }
     }
+
+    /// <summary>Decodes a query string, without the text of a filter, which can hold personal data.</summary>
+    internal static string DescribeQuery(string query) => string.Join('&', query.Split('&').Select(static parameter =>
+    {
+        var name = Uri.UnescapeDataString(parameter.Split('=')[0]);
+        var isFilter = name.TrimStart('?').Equals(KeyApi.FilterParameter, StringComparison.OrdinalIgnoreCase);
+        return isFilter ? $"{name}=(hidden)" : Uri.UnescapeDataString(parameter);
+    }));
 
     // Every value but "false" counts, so that no spelling that a node accepts escapes the audit.
     private static bool IsBulkRead(HttpContext context) =>

@@ -1,4 +1,5 @@
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Portal.Keys;
 
 namespace DaprDynamo.Portal.Transfers;
 
@@ -9,6 +10,9 @@ public sealed record DownloadRequest(string Prefix, DataFormat? Format)
 {
     /// <summary>The properties that become the columns of a CSV export; empty for whole values.</summary>
     public IReadOnlyList<string> Columns { get; init; } = [];
+
+    /// <summary>The query, with a value filter, that selects the keys of an export; null for all keys with the prefix.</summary>
+    public KeyQuery? Matches { get; init; }
 
     /// <summary>Whether a backup may be taken although replicas are unreachable. The file is then marked.</summary>
     public bool AcceptsDegradedCluster { get; init; }

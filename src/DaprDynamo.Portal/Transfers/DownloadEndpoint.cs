@@ -18,6 +18,7 @@ namespace DaprDynamo.Portal.Transfers;
 internal sealed class DownloadEndpoint(
     DownloadRegistry downloads,
     PortalKeys keys,
+    MatchReader matches,
     UploadStore uploads,
     AuditLog audit,
     SignInRegistry signIns,
@@ -40,7 +41,8 @@ internal sealed class DownloadEndpoint(
     private static string DescribeAction(DownloadRequest request)
     {
         var selection = request.Prefix.Length == 0 ? "all keys" : $"keys with prefix {AuditLog.TruncateKey(request.Prefix)}";
-        return request.Format is { } format ? $"export {selection} as {format.ToExtension()}" : $"back up {selection}";
+        var condition = request.Matches is null ? "" : " that match a filter";
+        return request.Format is { } format ? $"export {selection}{condition} as {format.ToExtension()}" : $"back up {selection}";
     }
 
     private async Task SendAsync(HttpContext context, string id)
@@ -97,6 +99,13 @@ internal sealed class DownloadEndpoint(
         }
     }
 
+    private EntrySource CreateSource(DownloadRequest request, SourceOptions options) => request.Matches is not { } query
+        ? new(keys.Client, options)
+        : new(keys.Client, options)
+        {
+            ListPageAsync = async (_, after, _, _, token) => (await matches.ReadAsync(query, after, token)).Narrow(query),
+        };
+
     private async Task<TransferOutcome> WriteContentAsync(HttpResponse response, Download download, CancellationToken cancellationToken)
     {
         var request = download.Request;
@@ -113,7 +122,7 @@ internal sealed class DownloadEndpoint(
         };
         if (request.Format is { } format)
         {
-            var entries = new EntrySource(keys.Client, options).ReadAsync(cancellationToken);
+            var entries = CreateSource(request, options).ReadAsync(cancellationToken);
             var export = await ExportWriter.WriteAsync(entries, response.Body, format, request.Columns, Report, cancellationToken);
             return new TransferOutcome(null, CountText.OfKeys(export.KeyCount))
             {

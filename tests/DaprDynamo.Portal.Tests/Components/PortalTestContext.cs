@@ -70,6 +70,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<PortalKeys>();
         Services.AddSingleton<ReplicaReader>();
         Services.AddSingleton<KeyPageReader>();
+        Services.AddSingleton<MatchReader>();
         Services.AddSingleton<KeyEventReader>();
         Services.AddSingleton<KeyWatchHub>();
         Services.AddSingleton<IStateSource>(State);

@@ -36,8 +36,19 @@ public sealed class TransferPageTests(PortalFixture portal)
         var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
         Assert.Equal($"'key,name\r\n'{prefix}007,Zoë\r\n'{prefix}8,'=1+1\r\n", await File.ReadAllTextAsync(await download.PathAsync()));
         await Expect(tab.Page.GetByText("Sent 2 keys.")).ToBeVisibleAsync();
-
         await AccessibilityTests.AssertAccessibleAsync(tab);
+
+        // A member of an imported value finds its key, and the export then has only that key.
+        await tab.GoToAsync($"/keys?prefix={prefix}&key={prefix}007");
+        await tab.Page.GetByText("\"Zoë\"").ClickAsync();
+        await tab.Button("Find keys with this value").ClickAsync();
+        await Expect(tab.Field("Filter by value")).ToHaveValueAsync("@.name == \"Zoë\"");
+        await Expect(tab.Page.GetByText("1 found in total")).ToBeVisibleAsync();
+        await Expect(tab.Button("Add an index")).ToBeVisibleAsync();
+        await tab.Button("Export matches").ClickAsync();
+        await tab.Field("Columns to export").FillAsync("name");
+        download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
+        Assert.Equal($"'key,name\r\n'{prefix}007,Zoë\r\n", await File.ReadAllTextAsync(await download.PathAsync()));
         tab.AssertNoErrors();
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Claims;
 using System.Text.Json;
 using DaprDynamo.Client;
@@ -22,12 +23,14 @@ internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) :
     internal const int KeyCount = 200;
 
     private const string Prefix = "demo/";
+    private const string DeviceCategory = "device";
     private const int MaxWriters = 4;
     private const double ReadRequestFraction = 0.7;
 
     private static readonly TimeSpan TrafficDuration = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PauseBetweenRequests = TimeSpan.FromMilliseconds(70);
-    private static readonly string[] SampleKeyCategories = ["cart", "user", "order", "inventory"];
+    private static readonly string[] SampleKeyCategories = ["cart", "user", "order", "inventory", DeviceCategory];
+    private static readonly string[] Sites = ["berlin", "lisbon", "osaka", "toronto"];
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
@@ -92,11 +95,27 @@ internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) :
 
     private static JsonElement CreateCartJson(params string[] items) => JsonSerializer.SerializeToElement(new { customer = "Ada", items });
 
-    private static string CreateSampleKey(int number) =>
-        FormattableString.Invariant($"{Prefix}{SampleKeyCategories[number % SampleKeyCategories.Length]}/{1000 + number}");
+    private static string CategoryOf(int number) => SampleKeyCategories[number % SampleKeyCategories.Length];
 
-    private static JsonElement CreateSampleValue(int number) =>
-        JsonSerializer.SerializeToElement(new { sample = true, number, total = Math.Round(Random.Shared.NextDouble() * 100, 2) });
+    private static string CreateSampleKey(int number) => FormattableString.Invariant($"{Prefix}{CategoryOf(number)}/{1000 + number}");
+
+    private JsonElement CreateSampleValue(int number) => CategoryOf(number) == DeviceCategory
+        ? CreateDevice(number / SampleKeyCategories.Length)
+        : JsonSerializer.SerializeToElement(new { sample = true, number, total = Math.Round(Random.Shared.NextDouble() * 100, 2) });
+
+    // Every site has offline devices, and a device keeps its site and state, so that the manual's filter always finds the same keys.
+    private JsonElement CreateDevice(int device)
+    {
+        var online = device % 3 != 0;
+        var lastSeen = time.GetUtcNow().AddHours(online ? 0 : -1 - device);
+        return JsonSerializer.SerializeToElement(new
+        {
+            site = Sites[device % Sites.Length],
+            online,
+            battery = online ? Random.Shared.Next(5, 101) : Random.Shared.Next(20),
+            lastSeen = lastSeen.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+        });
+    }
 
     private void Cancel()
     {

@@ -1,6 +1,10 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Claims;
+using System.Text;
+using System.Text.Json;
 using Bunit;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.TestKit.Snapshots;
@@ -37,6 +41,29 @@ public sealed class DemoTests : PortalTestContext
         Assert.Equal(
             ["ada: stop demo traffic: done", "ada: load 200 sample keys under demo/ and generate traffic: started"],
             await ReadAuditAsync());
+    }
+
+    [Fact]
+    public async Task Sample_devices_match_the_filter_of_the_manual()
+    {
+        var filter = ValueFilter.Parse(
+            "@.site == 'berlin' && @.online == false && @.battery < 20 && time(@.lastSeen) > time('2000-01-01T00:00:00Z')");
+        ConcurrentBag<bool> matches = [];
+        Nodes.Respond = async request =>
+        {
+            if (request.Method == HttpMethod.Post)
+            {
+                var value = JsonElement.Parse(await request.Content!.ReadAsStringAsync()).GetProperty("value");
+                matches.Add(filter.Matches(Encoding.UTF8.GetBytes(value.GetRawText())));
+            }
+
+            return await RespondWithSuccess(request);
+        };
+
+        await Services.GetRequiredService<Demo>().BeginAsync(Ada);
+
+        await Poll.UntilAsync(() => matches.Count == Demo.KeyCount, () => $"{matches.Count} keys were written.");
+        Assert.Equal(4, matches.Count(isMatch => isMatch));
     }
 
     [Fact]
