@@ -48,9 +48,7 @@ internal sealed class RangeReader
     internal async Task<RangePage<(string Key, Versioned<RawJson> Current)>> ReadRawPageAsync(
         string after, CancellationToken cancellationToken)
     {
-        var request = CreateRequest(
-            after, (KeyApi.LimitParameter, ValuesPerPage.ToString(CultureInfo.InvariantCulture)), (KeyApi.ValuesParameter, "true"));
-        using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        using var response = await SendForValuesAsync(after, ValuesPerPage, cancellationToken).ConfigureAwait(false);
         var page = EntriesOf(response);
         return new([.. page.Keys.Select(entry => (entry.Key, response.ReadRawEntry(entry)))], page.Next);
     }
@@ -73,11 +71,13 @@ internal sealed class RangeReader
     /// <summary>Sends one request, and returns the node's page with values. It can be empty although more keys follow.</summary>
     internal async Task<KeyPageResponse<KeyEntryResponse>> ReadResponseAsync(CancellationToken cancellationToken)
     {
-        var limit = PageLimit.ToString(CultureInfo.InvariantCulture);
-        var request = CreateRequest(_options.After ?? "", (KeyApi.LimitParameter, limit), (KeyApi.ValuesParameter, "true"));
-        using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        using var response = await SendForValuesAsync(_options.After ?? "", PageLimit, cancellationToken).ConfigureAwait(false);
         return PrefixOperations.RequireFiltered(EntriesOf(response), hasFilter: _options.Filter is not null);
     }
+
+    private Task<KeyResponse> SendForValuesAsync(string after, int limit, CancellationToken cancellationToken) => SendAsync(
+        CreateRequest(after, (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)), (KeyApi.ValuesParameter, "true")),
+        cancellationToken);
 
     private static KeyPageResponse<string> NamesOf(KeyResponse response) => response.ReadBody(ApiJson.Context.KeyNamePageResponse);
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace DaprDynamo.Portal.Live;
 
-/// <summary>What the traces have in common, and what they lack. It changes far less often than they do.</summary>
+/// <summary>The names in the traces, and the errors without a trace. They change far less often than the traces.</summary>
 public sealed record TraceSummary
 {
     // The maximum number of operations, and also of callers. Clients choose their names, so the oldest name makes way for a new one.
