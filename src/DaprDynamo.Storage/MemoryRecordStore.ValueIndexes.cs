@@ -44,18 +44,8 @@ public sealed partial class MemoryRecordStore
         }
     }
 
-    /// <returns>Null if no index serves the query.</returns>
-    private KeyScan? ScanValueIndex(KeyScanQuery query)
-    {
-        if (IndexScan.Choose(query, CompleteIndexes) is not { } scan)
-        {
-            return null;
-        }
-
-        var terms = _valueIndexes.Find(index => index.Definition == scan.Index)!.Terms;
-        var keys = scan.Enumerate(query, (term, range) => terms.Read(term, range, query.Limit));
-        return KeyScanner.Scan(query, _space, keys.Select(ToListedKey)) with { IsIndexed = true };
-    }
+    private IndexScan? ChooseValueIndex(KeyScanQuery query) => IndexScan.Choose(query, CompleteIndexes, (index, term, range) =>
+        _valueIndexes.Find(each => each.Definition == index)!.Terms.Read(term, range, query.Limit));
 
     private sealed record ValueIndex(IndexDefinition Definition, TermSet Terms)
     {

@@ -130,7 +130,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         KeyScanner.Validate(query, _space);
-        return RunLocked(() => ScanValueIndex(query) ?? ScanAllKeys(query), cancellationToken);
+        return RunLocked(() => ScanKeys(query), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -198,10 +198,13 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static List<KeyValuePair<Key, T>> ReadPage<T>(OrderedTable<Key, T>? table, Key? after, int limit)
         where T : class => (after is null ? table?.FirstPage(limit) : table?.PageAfter(after, limit)) ?? [];
 
-    private KeyScan ScanAllKeys(KeyScanQuery query)
+    private KeyScan ScanKeys(KeyScanQuery query)
     {
+        var byValue = ChooseValueIndex(query);
         using var unexpired = _expiredRanges.BeginScan(query, index: _liveKeys);
-        return KeyScanner.Scan(query, _space, unexpired.Enumerate(range => _liveKeys.Enumerate(range).Select(ToListedKey)));
+        var candidates = unexpired.Enumerate(
+            range => (byValue?.Enumerate(range) ?? _liveKeys.Enumerate(range)).Select(ToListedKey), byValue?.Selection ?? "");
+        return KeyScanner.Scan(query, _space, candidates) with { IsIndexed = byValue is not null };
     }
 
     private ListedKey ToListedKey(Key key)

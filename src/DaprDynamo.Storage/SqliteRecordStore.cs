@@ -234,9 +234,12 @@ public sealed class SqliteRecordStore : IRecordStore
         _keyReader.MatchAsync(keys, filter, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) => new(
-        _components.DatabaseWriter.WriteAsync(
+    public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken)
+    {
+        _components.Log.ValueIndexes = wanted;
+        return new(_components.DatabaseWriter.WriteAsync(
             session => session.RunIndexingStep(wanted, _components.Maintenance.Migration.HasSpace), cancellationToken));
+    }
 
     /// <inheritdoc/>
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)

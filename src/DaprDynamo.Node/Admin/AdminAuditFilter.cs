@@ -28,8 +28,12 @@ internal sealed class AdminAuditFilter(NodeOptions options, AuditEvents audit) :
         {
             var action = http.GetEndpoint()!.Metadata.GetRequiredMetadata<IEndpointNameMetadata>().EndpointName;
             action += http.GetRouteValue("path") is string relayed && RelayEndpoint.IsRelayable(relayed) ? $" to /admin/{relayed}" : "";
-            var member = http.GetRouteValue("id") as string
-                ?? (action is "leave" or "cancelLeave" or LostRecordEndpoints.AcknowledgeName ? options.NodeId : "the cluster");
+            var member = http.GetRouteValue("id") as string ?? action switch
+            {
+                "leave" or "cancelLeave" or LostRecordEndpoints.AcknowledgeName => options.NodeId,
+                "addIndex" or "removeIndex" => $"{http.Request.Query["path"]} under '{http.Request.Query["prefix"]}'",
+                _ => "the cluster",
+            };
             var isForced = bool.TryParse(http.Request.Query["force"], out var force) && force;
             audit.AdminAction(action, member, isForced, http.Connection.RemoteIpAddress?.ToString(), status);
         }

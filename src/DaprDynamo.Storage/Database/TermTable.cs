@@ -18,9 +18,7 @@ internal sealed class TermTable(SqliteConnection connection) : IDisposable
             PRIMARY KEY (index_id, key, term), UNIQUE (index_id, term, key, seal)) WITHOUT ROWID, STRICT;
         """;
 
-    /// <summary>The term of a key whose record the build could not read. Every scan includes it, because the key may match.</summary>
-    public const long UnknownTerm = 0;
-
+    private const int RowOverheadSizeBytes = 64;
     private const string SelectSql = $"SELECT index_id, key, term, x'', seal FROM {Name}";
     private const string UpSql = "ORDER BY index_id, term, key";
     private const string DownSql = "ORDER BY index_id DESC, term DESC, key DESC";
@@ -39,6 +37,9 @@ internal sealed class TermTable(SqliteConnection connection) : IDisposable
             SELECT index_id, key, term FROM {Name} WHERE index_id = ?1 ORDER BY key LIMIT ?2)
         RETURNING 1
         """);
+
+    /// <summary>Estimates the space that one term takes, in both orders, in bytes.</summary>
+    public static int SizeBytesOf(Key key) => 2 * (key.Utf8.Length + RowOverheadSizeBytes);
 
     /// <summary>Returns the first keys of a range that have a term.</summary>
     public List<Key> Read(long indexId, long term, ScanRange range, int limit)
@@ -69,7 +70,7 @@ internal sealed class TermTable(SqliteConnection connection) : IDisposable
     }
 
     /// <summary>Replaces a key's terms. It writes nothing if they are unchanged, as they are after most overwrites.</summary>
-    public void Set(long indexId, Key key, List<long> terms)
+    public void Set(long indexId, Key key, HashSet<long> terms)
     {
         var before = ReadTerms(indexId, key);
         foreach (var term in before)

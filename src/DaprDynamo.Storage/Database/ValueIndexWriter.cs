@@ -30,7 +30,7 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
         {
             foreach (var (key, state) in keys.Where(pair => pair.Value.IsRecordCached && index.Definition.Covers(pair.Key)))
             {
-                _terms.Set(index.Id, key, TermsOf(index, state.Record));
+                _terms.Set(index.Id, key, index.Definition.TermsOf(state.Record?.Versions));
             }
         }
     });
@@ -61,17 +61,6 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
         _indexes.Dispose();
         _terms.Dispose();
         _liveKeys.Dispose();
-    }
-
-    internal static List<long> TermsOf(StoredIndex index, StoredRecord? record)
-    {
-        List<long> terms = [];
-        if (record is not null)
-        {
-            index.Definition.Path.AddTerms(record.Versions, terms);
-        }
-
-        return terms;
     }
 
     private bool TryRemove(List<StoredIndex> stored, ImmutableArray<IndexDefinition> wanted)
@@ -138,16 +127,16 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
         return keys;
     }
 
-    private List<long> ReadTerms(StoredIndex index, Key key)
+    private HashSet<long> ReadTerms(StoredIndex index, Key key)
     {
         try
         {
             // A corrupt key in another row can hide the record from a search.
-            return records.Find(key) is { } record ? TermsOf(index, record) : [TermTable.UnknownTerm];
+            return records.Find(key) is { } record ? index.Definition.TermsOf(record.Versions) : [IndexDefinition.UnknownTerm];
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
-            return [TermTable.UnknownTerm];
+            return [IndexDefinition.UnknownTerm];
         }
     }
 }

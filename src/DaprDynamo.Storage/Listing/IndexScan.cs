@@ -5,33 +5,48 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Storage.Listing;
 
-/// <summary>The index that serves a query's filter, and the terms of which each matching value has one.</summary>
-internal sealed record IndexScan(IndexDefinition Index, ImmutableArray<long> Terms)
-{
-    /// <summary>Chooses the complete index that needs the fewest terms.</summary>
-    /// <returns>Null if none serves the query.</returns>
-    public static IndexScan? Choose(KeyScanQuery query, IEnumerable<IndexDefinition> complete) => complete
-        .Where(index => query.Filter is not null && index.Covers(query.Range))
-        .Select(index => new IndexScan(index, query.Filter!.RequiredTerms(index.Path)))
-        .Where(static scan => !scan.Terms.IsEmpty)
-        .MinBy(static scan => scan.Terms.Length);
+/// <summary>Returns the keys of a term in a range: at least the query's limit of the first ones, in any order, possibly repeated.</summary>
+internal delegate IEnumerable<Key> TermReader(IndexDefinition index, long term, ScanRange range);
 
-    /// <summary>Enumerates the keys that have any of the terms lazily, in the order of the query.</summary>
-    /// <param name="read">
-    /// Returns the keys of a term in a range: at least the first <see cref="KeyScanQuery.Limit"/>, in any order, and possibly repeated.
-    /// </param>
-    public IEnumerable<Key> Enumerate(KeyScanQuery query, Func<long, ScanRange, IEnumerable<Key>> read)
+/// <summary>Reads the keys that may match a query's filter from an index.</summary>
+/// <param name="terms">The terms of which each matching value has one.</param>
+internal sealed class IndexScan(IndexDefinition index, ImmutableArray<long> terms, int batchSize, TermReader read)
+{
+    /// <summary>Is equal for scans that select the same keys from a range.</summary>
+    public string Selection => FormattableString.Invariant($"{string.Join(' ', terms)} {index.Path.Text}");
+
+    /// <summary>Chooses among the complete indexes that serve the query the one whose first keys lie furthest apart.</summary>
+    /// <returns>Null if none serves the query.</returns>
+    public static IndexScan? Choose(KeyScanQuery query, IEnumerable<IndexDefinition> complete, TermReader read)
     {
-        var range = query.Range;
+        List<IndexScan> scans =
+        [
+            .. from index in complete
+               where query.Filter is not null && index.Covers(query.Range)
+               let terms = query.Filter!.RequiredTerms(index.Path)
+               where !terms.IsEmpty
+               select new IndexScan(index, terms.Add(IndexDefinition.UnknownTerm), query.Limit, read),
+        ];
+        return scans.Count <= 1
+            ? scans.FirstOrDefault()
+            : scans.Select(scan => (Scan: scan, Batch: scan.ReadBatch(query.Range)))
+                .OrderBy(static sample => sample.Batch.Count)
+                .ThenByDescending(static sample => sample.Batch.LastOrDefault()!, query.Range)
+                .First().Scan;
+    }
+
+    /// <summary>Enumerates the keys of a range that have any of the terms, lazily and in order.</summary>
+    public IEnumerable<Key> Enumerate(ScanRange range)
+    {
         while (true)
         {
-            List<Key> batch = [.. Terms.SelectMany(term => read(term, range)).Distinct().Order(range).Take(query.Limit)];
+            var batch = ReadBatch(range);
             foreach (var key in batch)
             {
                 yield return key;
             }
 
-            if (batch.Count < query.Limit)
+            if (batch.Count < batchSize)
             {
                 yield break;
             }
@@ -39,4 +54,7 @@ internal sealed record IndexScan(IndexDefinition Index, ImmutableArray<long> Ter
             range = range.ContinueAfter(batch[^1]);
         }
     }
+
+    private List<Key> ReadBatch(ScanRange range) =>
+        [.. terms.SelectMany(term => read(index, term, range)).Distinct().Order(range).Take(batchSize)];
 }

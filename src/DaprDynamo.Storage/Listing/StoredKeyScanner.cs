@@ -1,10 +1,12 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Log;
 using DaprDynamo.Storage.Maintenance;
+using DaprDynamo.Storage.Memory;
 
 namespace DaprDynamo.Storage.Listing;
 
@@ -58,7 +60,8 @@ internal sealed class StoredKeyScanner(
         var deleted = new List<Key>();
         var candidates = unexpired.Enumerate(range => OverlayAll(newestFirst, session.LiveKeys.Enumerate(range), range, deleted));
         KeyScan? scan = null;
-        indexHealth.GuardRead(() => scan = ScanValueIndex(session, query, newestFirst) ?? KeyScanner.Scan(query, space, candidates));
+        indexHealth.GuardRead(() =>
+            scan = ScanValueIndex(session, query, newestFirst, unexpired) ?? KeyScanner.Scan(query, space, candidates));
         if (scan is not null && deleted.Count >= MinDeletedKeysPerRemoval)
         {
             _ = RemoveFromIndexAsync(deleted);
@@ -68,7 +71,7 @@ internal sealed class StoredKeyScanner(
     }
 
     /// <returns>Null if no index of values serves the query.</returns>
-    private KeyScan? ScanValueIndex(ReadSession session, KeyScanQuery query, MemTable[] newestFirst)
+    private KeyScan? ScanValueIndex(ReadSession session, KeyScanQuery query, MemTable[] newestFirst, ExpiredRanges.Scan unexpired)
     {
         if (query.Filter is null)
         {
@@ -80,15 +83,17 @@ internal sealed class StoredKeyScanner(
         var ids = session.ValueIndexes.ReadAll()
             .Where(static index => index.State == IndexState.Complete)
             .ToDictionary(static index => index.Definition, static index => index.Id);
-        if (IndexScan.Choose(query, ids.Keys) is not { } scan)
+        if (IndexScan.Choose(query, ids.Keys, ReadTerm) is not { } scan)
         {
             return null;
         }
 
-        var keys = (scan with { Terms = scan.Terms.Add(TermTable.UnknownTerm) }).Enumerate(query, (term, range) => newestFirst
-            .SelectMany(table => table.ReadKeysWithTerm(scan.Index, term, range, query.Limit))
-            .Concat(session.Terms.Read(ids[scan.Index], term, range, query.Limit)));
-        return KeyScanner.Scan(query, space, keys.Select(Describe)) with { IsIndexed = true };
+        var candidates = unexpired.Enumerate(range => scan.Enumerate(range).Select(Describe), scan.Selection);
+        return KeyScanner.Scan(query, space, candidates) with { IsIndexed = true };
+
+        IEnumerable<Key> ReadTerm(IndexDefinition index, long term, ScanRange range) => newestFirst
+            .SelectMany(table => table.ReadKeysWithTerm(index, term, range, query.Limit))
+            .Concat(session.Terms.Read(ids[index], term, range, query.Limit));
 
         ListedKey Describe(Key key)
         {

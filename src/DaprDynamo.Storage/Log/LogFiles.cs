@@ -28,6 +28,7 @@ internal sealed class LogFiles(
     private readonly ILogFile?[] _files = new ILogFile?[2];
     private byte[] _buffer = [];
     private int _appendOffset;
+    private long _reservedSizeBytes;
     private long _appendCount;
     private uint _lastChecksum;
     private StoreCorruptException? _fsyncFailure;
@@ -57,13 +58,16 @@ internal sealed class LogFiles(
     public int MaxLogSizeBytes => maxSizeBytes / 2;
 
     /// <summary>The used fraction of the current log, 0 to 1. Thread-safe.</summary>
-    public double UsedFraction => (double)Volatile.Read(ref _appendOffset) / MaxLogSizeBytes;
+    public double UsedFraction => (double)(Volatile.Read(ref _appendOffset) + Volatile.Read(ref _reservedSizeBytes)) / MaxLogSizeBytes;
 
     /// <summary>The total size of the two write-ahead log files, in bytes.</summary>
     public long SizeBytes => _files.Sum(file => file?.SizeBytes ?? 0);
 
     /// <summary>Whether a batch of this size fits in the current log.</summary>
-    public bool HasSpaceFor(long sizeBytes) => _appendOffset + sizeBytes <= MaxLogSizeBytes;
+    public bool HasSpaceFor(long sizeBytes) => _appendOffset + _reservedSizeBytes + sizeBytes <= MaxLogSizeBytes;
+
+    /// <summary>Counts bytes as used that the current log does not hold, but that its flush will write.</summary>
+    public void Reserve(long sizeBytes) => Volatile.Write(ref _reservedSizeBytes, _reservedSizeBytes + sizeBytes);
 
     /// <summary>Creates the two files that the write-ahead log alternates between.</summary>
     /// <returns>The sequence number with which writing starts. It increases each time the log switches files.</returns>
@@ -80,6 +84,7 @@ internal sealed class LogFiles(
     {
         CurrentLogNumber = number;
         _appendOffset = 0;
+        _reservedSizeBytes = 0;
         HasLastAppendFailed = false;
     }
 

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
@@ -79,6 +81,11 @@ internal sealed class WriteAheadLog
 
     /// <summary>The key ranges that listings may skip. Every commit passes through this class, which keeps them valid.</summary>
     public ExpiredRanges ExpiredRanges { get; } = new();
+
+    /// <summary>
+    /// The indexes of values. Their terms count toward a log's size, which bounds the time and the disk space that its flush needs.
+    /// </summary>
+    public ImmutableArray<IndexDefinition> ValueIndexes { get; set; } = [];
 
     /// <summary>The size of the log files, in bytes.</summary>
     public long SizeBytes => _files.SizeBytes;
@@ -227,7 +234,8 @@ internal sealed class WriteAheadLog
 
     private bool TryAppend(LogChanges changes)
     {
-        var sizeBytes = LogBatch.SizeBytesOf(changes);
+        var termsSizeBytes = EstimateTermsSizeBytes(changes);
+        var sizeBytes = LogBatch.SizeBytesOf(changes) + termsSizeBytes;
         if (sizeBytes > _files.MaxLogSizeBytes || !_freeSpace.HasEnoughSpace)
         {
             return false;
@@ -261,10 +269,25 @@ internal sealed class WriteAheadLog
             return false;
         }
 
+        _files.Reserve(termsSizeBytes);
         _memTables.Current.Put(changes);
         _currentLogGrowthSizeBytes += changes.GrowthSizeBytes;
         _checksSinceLastAppend = 0;
         return true;
+    }
+
+    private long EstimateTermsSizeBytes(LogChanges changes)
+    {
+        var sizeBytes = 0L;
+        foreach (var index in ValueIndexes)
+        {
+            foreach (var (key, state) in changes.Keys)
+            {
+                sizeBytes += state.IsRecordCached && index.Covers(key) ? TermTable.SizeBytesOf(key) : 0;
+            }
+        }
+
+        return sizeBytes;
     }
 
     private bool TryStartFirstLog()

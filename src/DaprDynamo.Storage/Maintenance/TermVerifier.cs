@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 
@@ -18,8 +19,8 @@ internal static class TermVerifier
         {
             foreach (var key in keys.Where(index.Definition.Covers))
             {
-                var isFound = ValueIndexWriter.TermsOf(index, FindIntact(session, key)).TrueForAll(term => Has(index, term, key));
-                if (!isFound && !Has(index, TermTable.UnknownTerm, key))
+                var isFound = index.Definition.TermsOf(FindIntact(session, key)?.Versions).All(term => Has(index, term, key));
+                if (!isFound && !Has(index, IndexDefinition.UnknownTerm, key))
                 {
                     throw new InvalidDataException($"An index of values lacks the key with the hash {key.HashText}.");
                 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
@@ -13,32 +14,26 @@ namespace DaprDynamo.Storage.Memory;
 internal sealed class ExpiredRanges
 {
     private const int MaxRanges = 256;
+    private const int MaxSelections = 16;
 
     // Reading fewer keys costs no more than a seek.
     private const int MinKeysPerRange = 64;
 
     private readonly Lock _lock = new();
 
-    // Disjoint, and in ascending order.
-    private readonly List<Range> _ranges = [];
+    // The ranges of one selection are disjoint, and in ascending order.
+    private readonly Dictionary<Selection, List<Range>> _ranges = [];
     private readonly List<Scan> _openScans = [];
     private Dictionary<Key, CachedKeyState>? _commitInProgress;
-    private object? _index;
     private long _lastRangeNumber;
 
     /// <summary>Starts a scan. Call it before reading any key, so that the scan learns of every write that it may miss.</summary>
-    /// <param name="index">Identifies the key index. Ranges found in another one are dropped, because that one was corrupt.</param>
+    /// <param name="index">Identifies the key index. Ranges found in another one are not used, because that one was corrupt.</param>
     public Scan BeginScan(KeyScanQuery query, object index)
     {
         var scan = new Scan(this, query, index);
         lock (_lock)
         {
-            if (_index != index)
-            {
-                _index = index;
-                _ranges.Clear();
-            }
-
             foreach (var (key, state) in _commitInProgress ?? [])
             {
                 scan.AddConcurrentWrite(key, state);
@@ -88,10 +83,18 @@ internal sealed class ExpiredRanges
 
     private void Invalidate(Key key, CachedKeyState state)
     {
-        var position = PositionOf(key);
-        if (position < _ranges.Count && _ranges[position].IsInvalidatedBy(key, state))
+        foreach (var (selection, ranges) in _ranges)
         {
-            _ranges.RemoveAt(position);
+            var position = PositionOf(ranges, key);
+            if (position < ranges.Count && ranges[position].IsInvalidatedBy(key, state))
+            {
+                ranges.RemoveAt(position);
+            }
+
+            if (ranges.Count == 0)
+            {
+                _ranges.Remove(selection);
+            }
         }
 
         foreach (var scan in _openScans)
@@ -101,50 +104,65 @@ internal sealed class ExpiredRanges
     }
 
     /// <returns>Null if no range contains the key, or some of that range's keys had not expired by the given time.</returns>
-    private Range? Find(Key key, long expiredUpToMs)
+    private Range? Find(Selection selection, Key key, long expiredUpToMs)
     {
         lock (_lock)
         {
-            var position = PositionOf(key);
-            var range = position < _ranges.Count ? _ranges[position] : null;
+            if (!_ranges.TryGetValue(selection, out var ranges))
+            {
+                return null;
+            }
+
+            var position = PositionOf(ranges, key);
+            var range = position < ranges.Count ? ranges[position] : null;
             return range is not null && range.Lowest <= key && range.LatestExpiryMs <= expiredUpToMs ? range : null;
         }
     }
 
-    private void Add(Range range)
+    private void Add(Selection selection, Range range)
     {
-        var position = PositionOf(range.Lowest);
-        while (position < _ranges.Count && _ranges[position].Lowest <= range.Highest)
+        if (_ranges.Count == MaxSelections && !_ranges.ContainsKey(selection))
         {
-            range = range.Span(_ranges[position]);
-            _ranges.RemoveAt(position);
+            _ranges.Remove(_ranges.MinBy(static each => each.Value.Max(static range => range.Number)).Key);
         }
 
-        _ranges.Insert(position, range with { Number = ++_lastRangeNumber });
-        if (_ranges.Count > MaxRanges)
+        var ranges = CollectionsMarshal.GetValueRefOrAddDefault(_ranges, selection, out _) ??= [];
+        var position = PositionOf(ranges, range.Lowest);
+        while (position < ranges.Count && ranges[position].Lowest <= range.Highest)
         {
-            _ranges.Remove(_ranges.MinBy(static each => each.Number)!);
+            range = range.Span(ranges[position]);
+            ranges.RemoveAt(position);
+        }
+
+        ranges.Insert(position, range with { Number = ++_lastRangeNumber });
+        if (ranges.Count > MaxRanges)
+        {
+            ranges.Remove(ranges.MinBy(static each => each.Number)!);
         }
     }
 
     /// <summary>Returns the position of the first range that does not end below a key.</summary>
-    private int PositionOf(Key key)
+    private static int PositionOf(List<Range> ranges, Key key)
     {
-        var (low, high) = (0, _ranges.Count);
+        var (low, high) = (0, ranges.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = _ranges[middle].Highest < key ? (middle + 1, high) : (low, middle);
+            (low, high) = ranges[middle].Highest < key ? (middle + 1, high) : (low, middle);
         }
 
         return low;
     }
+
+    /// <summary>The keys that a scan meets. A range that has only expired keys for one selection may have live ones for another.</summary>
+    private readonly record struct Selection(object Index, string Terms);
 
     /// <summary>One scan of a store. Disposing it caches the ranges that it has found. One thread uses it.</summary>
     internal sealed class Scan(ExpiredRanges cache, KeyScanQuery query, object index) : IDisposable
     {
         private readonly List<(Key Key, CachedKeyState State)> _concurrentWrites = [];
         private readonly List<Range> _found = [];
+        private Selection _selection;
 
         // The expired keys since the last live one. A cached range counts as MinKeysPerRange keys.
         private Range? _run;
@@ -152,8 +170,11 @@ internal sealed class ExpiredRanges
 
         /// <summary>Enumerates the query's candidates, without most of those in cached ranges.</summary>
         /// <param name="seek">Enumerates all keys of the store in order, from <see cref="ScanRange.FindFirstKey"/> on.</param>
-        public IEnumerable<ListedKey> Enumerate(Func<ScanRange, IEnumerable<ListedKey>> seek)
+        /// <param name="terms">Identifies the keys that <paramref name="seek"/> selects by their values; empty if it yields all.</param>
+        public IEnumerable<ListedKey> Enumerate(Func<ScanRange, IEnumerable<ListedKey>> seek, string terms = "")
         {
+            _selection = new(index, terms);
+
             // Join the range in which the previous scan stopped, so that a run of keys stays one range however many scans it takes.
             var range = query.Range;
             var passed = range.After is { } after && after == range.FindFirstKey() ? JoinCachedRange(after) : null;
@@ -183,9 +204,9 @@ internal sealed class ExpiredRanges
                 cache._openScans.Remove(this);
                 foreach (var range in _found)
                 {
-                    if (cache._index == index && !_concurrentWrites.Exists(write => range.IsInvalidatedBy(write.Key, write.State)))
+                    if (!_concurrentWrites.Exists(write => range.IsInvalidatedBy(write.Key, write.State)))
                     {
-                        cache.Add(range);
+                        cache.Add(_selection, range);
                     }
                 }
             }
@@ -214,7 +235,7 @@ internal sealed class ExpiredRanges
 
         private Range? JoinCachedRange(Key key)
         {
-            var cached = cache.Find(key, query.ExpiredUpToMs);
+            var cached = cache.Find(_selection, key, query.ExpiredUpToMs);
             if (cached is not null)
             {
                 ExtendRun(cached, MinKeysPerRange);

@@ -13,14 +13,12 @@ internal sealed class TermSet(IndexDefinition index)
     /// <summary>Adds or removes the terms of a record, if the index covers its key.</summary>
     public void Set(Key key, DottedVersionVectorSet? record, bool isMember)
     {
-        if (record is null || !index.Covers(key))
+        if (!index.Covers(key))
         {
             return;
         }
 
-        List<long> terms = [];
-        index.Path.AddTerms(record, terms);
-        foreach (var term in terms)
+        foreach (var term in index.TermsOf(record))
         {
             var keys = CollectionsMarshal.GetValueRefOrAddDefault(_keysByTerm, term, out _) ??= new();
             keys.Set(key, isMember);

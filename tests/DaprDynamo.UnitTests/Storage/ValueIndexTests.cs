@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Maintenance;
@@ -109,6 +110,63 @@ public sealed class ValueIndexTests : IDisposable
         Assert.Equal(101, (await store.ScanAllAsync(SiteThree)).Count);
         Assert.Equal(1003, (await store.ScanAllAsync(SiteThree with { Range = default })).Count);
         Assert.Equal(1002, (await store.ScanAllAsync(SiteThree with { Filter = ValueFilter.Parse("@.site > 3") })).Count);
+    }
+
+    [Fact]
+    public async Task Scan_uses_the_more_selective_of_two_indexes()
+    {
+        await using var store = new MemoryRecordStore(Space);
+        await store.ChangeAllAsync(Numbered("k/", 100), Write("""{"online":true,"site":1}"""));
+        await store.ChangeAllAsync([Key("k/last")], Write("""{"online":true,"site":3}"""));
+        await BuildAsync(store, [new(Key("k/"), IndexedPath.Parse("@.online")), .. BySite]);
+
+        Assert.Single(await store.ScanAllAsync(SiteThree with { Filter = ValueFilter.Parse("@.online == true && @.site == 3") }));
+    }
+
+    [Fact]
+    public async Task Value_with_many_terms_has_one_entry_and_is_found()
+    {
+        await using var store = Open(logSizeBytes: 0);
+        await BuildAsync(store, BySite);
+
+        var members = string.Join(',', Enumerable.Range(3, 100).Reverse().Select(static site => $"\"site\":{site}"));
+        await store.ChangeAsync(Key("k/1"), Write($"{{{members}}}"), None);
+
+        Assert.Single(await store.ScanAllAsync(SiteThree));
+        Assert.Equal(1, Folder.ReadNumber("SELECT count(*) FROM value_terms"));
+    }
+
+    [Fact]
+    public async Task Expired_matches_are_read_once_and_hide_no_other_key()
+    {
+        await using var store = Open();
+        await BuildAsync(store, BySite);
+        var expiring = DottedVersionVectorSet.FromParts(
+            Record("").Versions.Context, [Record("""{"site":3}""").Versions.Siblings[0] with { ExpiresAtMs = 5 }]);
+        await store.ChangeAllAsync(Numbered("k/", 500), _ => new(expiring, ActorEpoch: 1, ChangedAtMs: 1));
+        await store.ChangeAllAsync([Key("k/00200")], _ => Record("""{"site":4}"""));
+        var query = SiteThree with { ExpiredUpToMs = 10 };
+
+        Assert.Equal(499, (await store.ScanKeysAsync(query, None)).SkippedCount);
+        Assert.Equal(1, (await store.ScanKeysAsync(query, None)).SkippedCount);
+        Assert.Single(await store.ScanAllAsync(query with { Filter = null }));
+        await store.ChangeAllAsync([Key("k/00300")], _ => Record("""{"site":3}"""));
+        Assert.Single(await store.ScanAllAsync(query));
+    }
+
+    [Fact]
+    public async Task Terms_count_toward_the_size_of_the_log()
+    {
+        await using var store = Open(logSizeBytes: Mebibyte);
+        await BuildAsync(store, [.. Enumerable.Range(0, 16).Select(static i => new IndexDefinition(null, IndexedPath.Parse($"@[{i}]")))]);
+
+        // The records fill a tenth of a log, and their terms more than two logs.
+        foreach (var key in Numbered(new string('k', 1000), 50))
+        {
+            await store.ChangeAsync(key, Write("[1]"), None);
+        }
+
+        Assert.InRange(Folder.ReadNumber("SELECT count(*) FROM value_terms"), 10, 50);
     }
 
     [Fact]
