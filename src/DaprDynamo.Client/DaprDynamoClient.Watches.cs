@@ -11,7 +11,7 @@ public sealed partial class DaprDynamoClient
     /// <summary>
     /// How long one long poll waits for a key to change, in seconds. It is shorter than the usual timeouts of sidecars and proxies.
     /// </summary>
-    internal const int LongPollWaitSeconds = 30;
+    private const int LongPollWaitSeconds = 30;
 
     /// <summary>
     /// Yields the values of the keys that start with a prefix, then <see cref="FollowItemKind.CaughtUp"/>, and then each change, until it
@@ -125,9 +125,9 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>Sends one long poll. Unlike <see cref="WaitForChangeAsync"/>, it throws during an outage.</summary>
     /// <returns>False if the key was unchanged until the poll ended.</returns>
-    internal Task<bool> PollOnceAsync(string key, string? etag, CancellationToken cancellationToken)
+    internal Task<bool> PollOnceAsync(string key, string? etag, int waitSeconds, CancellationToken cancellationToken)
     {
-        var wait = CreateLongPoll(key, etag, quorum: null);
+        var wait = CreateLongPoll(key, etag, quorum: null) with { WaitSeconds = waitSeconds };
         return CallAsync(
             "WaitForChange", wait, response => !IsUnchanged(wait, response) && response.ToRawRead().ETag != etag, cancellationToken);
     }

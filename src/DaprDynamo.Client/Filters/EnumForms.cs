@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Client.Keys;
@@ -39,7 +40,7 @@ internal sealed class EnumForms(PatchTarget target, ValueJson values)
     private static string NumberOf(Enum value) => value.ToString("D");
 
     /// <summary>Returns a spelling that a literal matches only after <c>~</c>: a number as a string, or a name in the other case.</summary>
-    private static string? Respell(string form) => JsonElement.Parse(form) switch
+    private static string? Respell(string form) => JsonElement.Parse(Encoding.UTF8.GetBytes(form)) switch
     {
         { ValueKind: JsonValueKind.Number } => MemberPath.Quote(form),
         { ValueKind: JsonValueKind.String } name => MemberPath.Quote(string.Concat(name.GetString()!.Select(InOtherCase))),

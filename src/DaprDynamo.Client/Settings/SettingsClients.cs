@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,7 @@ internal sealed class SettingsClients
     private const string AllConnections = "*";
 
     private readonly List<(DaprDynamoClientOptions Options, DaprDynamoClient Client)> _clients = [];
+    private readonly Dictionary<string, IConfiguration?> _configurations = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _unredirectedNames = new(StringComparer.Ordinal);
     private readonly StartupLogger _logger = new();
 
@@ -42,8 +44,11 @@ internal sealed class SettingsClients
         _unredirectedNames.Any(name => connectionName is null || name == connectionName);
 
     /// <summary>Returns a client for a connection. Sources whose options are equal share one.</summary>
-    internal DaprDynamoClient GetOrCreate(IConfiguration configuration, string connectionName, Action<DaprDynamoClientOptions>? configure)
+    internal DaprDynamoClient GetOrCreate(IConfiguration current, string connectionName, Action<DaprDynamoClientOptions>? configure)
     {
+        // Keep what the connection's first source has found, or its document could redirect the next source, together with the token.
+        var configuration = CollectionsMarshal.GetValueRefOrAddDefault(_configurations, connectionName, out _) ??=
+            new ConfigurationBuilder().AddInMemoryCollection(current.AsEnumerable()).Build();
         var testNodes = configuration[RedirectionSetting(connectionName)] ?? configuration[RedirectionSetting(null)];
         var services = new ServiceCollection().AddSingleton<ILogger<DaprDynamoClient>>(_logger);
         var http = services.AddDaprDynamoClient(Configure);

@@ -15,6 +15,9 @@ internal sealed class SettingsSource(DaprDynamoClient client, string key, DaprDy
 {
     private const int MaxRetryDelayMs = 2_000;
 
+    // A frozen node is noticed only when its poll is overdue, and the settings are stale until then.
+    private const int PollWaitSeconds = 5;
+
     // Reads take turns, because of two concurrent ones the older could be applied last.
     private readonly SemaphoreSlim _turn = new(1);
     private readonly HashSet<SettingsProvider> _providers = [];
@@ -130,7 +133,7 @@ internal sealed class SettingsSource(DaprDynamoClient client, string key, DaprDy
             UpdateProviders();
 
             // Back off after a failure, and while the poll reports a change that the read does not confirm.
-            var isIdle = client.Time.GetElapsedTime(startedAt).TotalSeconds >= DaprDynamoClient.LongPollWaitSeconds / 2.0;
+            var isIdle = client.Time.GetElapsedTime(startedAt).TotalSeconds >= PollWaitSeconds / 2.0;
             tries = isIdle || _tag != tag ? 0 : tries + 1;
             if (tries > 0)
             {
@@ -145,7 +148,7 @@ internal sealed class SettingsSource(DaprDynamoClient client, string key, DaprDy
     {
         try
         {
-            if (!waitsForChange || await client.PollOnceAsync(key, _tag, stopping).ConfigureAwait(false))
+            if (!waitsForChange || await client.PollOnceAsync(key, _tag, PollWaitSeconds, stopping).ConfigureAwait(false))
             {
                 await ReadAsync(stopping).ConfigureAwait(false);
             }

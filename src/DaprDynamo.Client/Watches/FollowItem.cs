@@ -20,7 +20,10 @@ public enum FollowItemKind
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="Kind">What the item reports.</param>
 /// <param name="Key">The key; empty for <see cref="FollowItemKind.CaughtUp"/>.</param>
-/// <param name="Current">The key's values. There are none unless the kind is <see cref="FollowItemKind.Value"/>.</param>
+/// <param name="Current">
+/// The key's values; none unless the kind is <see cref="FollowItemKind.Value"/>. They come without their expiry, which a renewal would
+/// outdate. An expiry arrives as <see cref="FollowItemKind.Removed"/>.
+/// </param>
 public sealed record FollowItem<T>(FollowItemKind Kind, string Key, Versioned<T> Current)
 {
     /// <summary>Why the value is <see cref="FollowItemKind.Unreadable"/>; null for the other kinds.</summary>

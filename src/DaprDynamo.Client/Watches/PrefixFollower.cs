@@ -36,6 +36,7 @@ internal sealed class PrefixFollower<T>(
         {
             await foreach (var item in follower.FollowUntilGapAsync(isFirst: round == 1, cancellationToken).ConfigureAwait(false))
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return item;
             }
 
@@ -224,7 +225,7 @@ internal sealed class PrefixFollower<T>(
         try
         {
             List<T> values = [.. raw.Siblings.Select(value => ValueJson.For(json).Deserialize<T>(key, value))];
-            return new(FollowItemKind.Value, key, new(values, raw.Clock, raw.Coordinator) { ETag = raw.ETag, ExpiresAt = raw.ExpiresAt });
+            return new(FollowItemKind.Value, key, new(values, raw.Clock, raw.Coordinator) { ETag = raw.ETag });
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -62,11 +62,12 @@ public sealed class SettingsHostTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Document_does_not_redirect_its_own_source()
+    public async Task Document_redirects_neither_its_own_source_nor_the_next()
     {
         await WriteAsync(Key, """{"ConnectionStrings":{"store":"http://store.invalid"}}""");
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:store", _cluster.ConnectionString)]);
+        builder.AddDaprDynamoConfiguration("store", Key, options => options.ConfigureClient = PatientCluster.SetTimeout);
         builder.AddDaprDynamoConfiguration("store", Key, options => options.ConfigureClient = PatientCluster.SetTimeout);
         using var host = builder.Build();
 

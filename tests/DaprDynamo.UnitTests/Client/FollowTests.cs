@@ -57,6 +57,17 @@ public sealed class FollowTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Cancellation_ends_the_enumeration_within_a_page()
+    {
+        (_values["a"], _values["b"]) = ("1", "2");
+        Assert.Equal("a=1", await NextAsync());
+
+        await _stopping.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await _items.MoveNextAsync());
+    }
+
+    [Fact]
     public async Task Gap_yields_only_the_differences()
     {
         (_values["a"], _values["b"], _values["c"]) = ("1", "2", "3");
