@@ -40,7 +40,8 @@ public class StreamFaultTests
     [Trait("Tier", "Second")]
     public void Write_that_reaches_its_replicas_as_a_hint_is_emitted_once_as_created()
     {
-        using var scenario = Scenario.Start(Engine);
+        // Anti-entropy could bring the write to the last replica before the watch starts.
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 3_600_000 });
         var walk = scenario.PreferenceList;
         scenario.Run(TimeSpan.FromMinutes(16));
         HashSet<string> writers = [walk[0].NodeId, walk[3].NodeId];
@@ -53,6 +54,7 @@ public class StreamFaultTests
 
         // Start the watch only after the write has been recorded in the change logs. The write itself then causes no event, so any event
         // must come from the later delivery of its hint.
+        Assert.Contains(walk.Take(3), static replica => Scenario.StoredAt(replica).IsEmpty);
         var reader = scenario.Watch(walk[4]);
         scenario.Cluster.Network.Conditions.Heal();
         scenario.RunSeconds(60);
