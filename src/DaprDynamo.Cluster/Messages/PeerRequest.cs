@@ -161,7 +161,9 @@ public abstract record PeerRequest
                 var (start, end) = (f.OptionalKey(5, m?.Range.Start), f.OptionalKey(6, m?.Range.End));
                 return new(partitions, range with { Start = start, End = end, IsReversed = f.Flag(7, m?.Range.IsReversed) }, limit)
                 {
-                    Filter = f.OptionalText(8, m?.Filter?.Text) is { } filter ? m?.Filter ?? CoreTypeCodecs.Parse(filter, ValueFilter.Parse) : null,
+                    Filter = f.OptionalText(8, m?.Filter?.Text) is { } filter
+                        ? m?.Filter ?? CoreTypeCodecs.Parse(filter, ValueFilter.Parse)
+                        : null,
                 };
             })
             ?? VariantField(ref f, 19, m as FindCluster, (ref f, m) =>
