@@ -1,6 +1,6 @@
 namespace DaprDynamo.Client;
 
-/// <summary>What a <see cref="FollowItem{T}"/> reports.</summary>
+/// <summary>The kind of a <see cref="FollowItem{T}"/>.</summary>
 public enum FollowItemKind
 {
     /// <summary>The key has a value that the caller has not received yet.</summary>
@@ -18,7 +18,7 @@ public enum FollowItemKind
 
 /// <summary>An item of <see cref="DaprDynamoClient.FollowAsync"/>.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
-/// <param name="Kind">What the item reports.</param>
+/// <param name="Kind">The kind of the item.</param>
 /// <param name="Key">The key; empty for <see cref="FollowItemKind.CaughtUp"/>.</param>
 /// <param name="Current">
 /// The key's values; none unless the kind is <see cref="FollowItemKind.Value"/>. They come without their expiry, which a renewal would
