@@ -89,7 +89,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Delete of a prefix with 10 cached keys", PreparePrefixDeleteAsync, BulkSampleCount);
         var batchKeys = CreateKeys("batch/", BatchSize);
         yield return Row("Batch of 100 gets", () => Task.FromResult<Func<Task>>(() => GetAllAsync(_client, batchKeys)), BulkSampleCount);
-        yield return Row("Batch of 100 puts", () => PrepareBatchOfPutsAsync(batchKeys), BulkSampleCount);
+
+        // The keys have one coordinator. With several, the speed of their disks would decide whose writes share an fsync.
+        var putKeys = CreateKeys("put/", BatchSize, primaryId: "node-2");
+        yield return Row("Batch of 100 puts, forwarded", () => PrepareBatchOfPutsAsync(clientOfOneNode, putKeys), BulkSampleCount);
 
         var hotKey = NewKeyOf("node-1");
         meter.Complete(OverwriteRepeatedlyAsync(hotKey));
@@ -165,9 +168,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     private string NewKeyOf(string primaryId) =>
         Enumerable.Range(0, 100).Select(_ => NewKey()).First(key => cluster.PrimaryOf(key) == primaryId);
 
-    private List<string> CreateKeys(string prefix, int count)
+    private List<string> CreateKeys(string prefix, int count, string? primaryId = null)
     {
-        List<string> keys = [.. Enumerable.Range(0, count).Select(number => $"{prefix}{number:000}")];
+        var candidates = Enumerable.Range(0, 1000).Select(number => $"{prefix}{number:000}");
+        List<string> keys = [.. candidates.Where(key => primaryId is null || cluster.PrimaryOf(key) == primaryId).Take(count)];
         meter.Complete(Task.WhenAll(keys.Select(key => _client.CreateAsync(key, Value))));
         return keys;
     }
@@ -379,14 +383,14 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return gets;
     }
 
-    private async Task<Func<Task>> PrepareBatchOfPutsAsync(List<string> keys)
+    private static async Task<Func<Task>> PrepareBatchOfPutsAsync(DaprDynamoClient client, List<string> keys)
     {
-        var gets = await GetAllAsync(_client, keys);
+        var gets = await GetAllAsync(client, keys);
         return async () =>
         {
             var batch = new KeyBatch();
             var puts = keys.Zip(gets, (key, get) => batch.Put(key, Value, get.Result.Clock!)).ToList();
-            await _client.BatchAsync(batch);
+            await client.BatchAsync(batch);
             Assert.True(puts.TrueForAll(put => put.Succeeded));
         };
     }
