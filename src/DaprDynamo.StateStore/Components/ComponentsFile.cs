@@ -58,7 +58,7 @@ internal sealed partial class ComponentsFile(string socketsFolder)
     private void CreatePrivateFolder()
     {
         var folder = Directory.CreateDirectory(Path.GetDirectoryName(FullPath)!, FolderMode);
-        if (OperatingSystem.IsLinux() && !Posix.IsOwnedByCurrentUser(folder.FullName))
+        if (OperatingSystem.IsLinux() && Posix.OwnerOf(folder.FullName) != Posix.CurrentUserId)
         {
             throw new UnauthorizedAccessException("Its folder belongs to another user. Delete it, or use another sockets folder.");
         }

@@ -47,6 +47,7 @@ internal sealed class ComponentSocket : IDisposable
         try
         {
             CreateFolderIfMissing(folder);
+            RejectFolderOfAnotherUser(folder);
             folderLock = Posix.TryLockFolder(folder) ?? throw new IOException("Another state store is using this folder");
             DeleteIfStale(path);
             return new(path, folderLock, Listen(path, group));
@@ -72,6 +73,25 @@ internal sealed class ComponentSocket : IDisposable
         {
             // Set the mode separately, because a strict umask would hide the folder from a sidecar that runs as another user.
             Directory.CreateDirectory(folder, FolderMode).UnixFileMode = FolderMode;
+        }
+    }
+
+    /// <summary>
+    /// Any user can be the first to create the folder in a place such as <c>/tmp</c>, and could then replace the socket to receive the
+    /// sidecars' tokens and state. Elsewhere, an administrator has chosen the folder's owner.
+    /// </summary>
+    private static void RejectFolderOfAnotherUser(string folder)
+    {
+        var isInPublicPlace = Directory.GetParent(folder)?.UnixFileMode.HasFlag(UnixFileMode.OtherWrite) == true;
+        if (!isInPublicPlace || !OperatingSystem.IsLinux())
+        {
+            return;
+        }
+
+        var owner = Posix.OwnerOf(folder);
+        if (owner != Posix.CurrentUserId && owner != Posix.RootUserId)
+        {
+            throw new UnauthorizedAccessException("Its folder belongs to another user. Delete it, or use another sockets folder");
         }
     }
 

@@ -7,6 +7,8 @@ namespace DaprDynamo.StateStore.Sockets;
 /// <summary>The functions of the C library that .NET does not offer: locking a folder, and a file's owner and group.</summary>
 internal static partial class Posix
 {
+    internal const uint RootUserId = 0;
+
     private const int LockExclusive = 2;
     private const int LockWithoutWaiting = 4;
     private const int Unlock = 8;
@@ -58,14 +60,17 @@ internal static partial class Posix
         }
     }
 
-    /// <summary>Returns whether a file belongs to the user who runs this process. A symbolic link is not followed.</summary>
+    /// <summary>The ID of the user who runs this process.</summary>
+    internal static uint CurrentUserId => GetEffectiveUserId();
+
+    /// <summary>Returns the ID of the user who owns a file. A symbolic link is not followed.</summary>
     /// <exception cref="IOException">The file does not exist, or is not accessible.</exception>
     [SupportedOSPlatform("linux")]
-    internal static bool IsOwnedByCurrentUser(string path)
+    internal static uint OwnerOf(string path)
     {
         Span<uint> status = stackalloc uint[StatusWordCount];
         var result = ReadStatus(WorkingDirectory, path, DoNotFollowLink, OwnerField, status);
-        return result == 0 ? status[OwnerWordIndex] == CurrentUserId() : throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        return result == 0 ? status[OwnerWordIndex] : throw new IOException(Marshal.GetLastPInvokeErrorMessage());
     }
 
     private static uint FindGroupId(string group)
@@ -102,7 +107,7 @@ internal static partial class Posix
     private static partial int ReadStatus(int folderDescriptor, string path, int flags, uint fields, Span<uint> status);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint CurrentUserId();
+    private static partial uint GetEffectiveUserId();
 
     private sealed class FolderHandle() : SafeHandle(invalidHandleValue: 0, ownsHandle: true)
     {

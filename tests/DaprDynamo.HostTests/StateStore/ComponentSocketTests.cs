@@ -39,6 +39,23 @@ public sealed class ComponentSocketTests : IDisposable
         Assert.Empty(Directory.GetFiles(folder));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Folder_of_another_user_is_rejected_only_where_anyone_can_create_it(bool isParentPublic)
+    {
+        Needs.LinuxRoot("it gives a folder to another user");
+        var folder = Directory.CreateDirectory(Path.Combine(_folder.Path, "sockets")).FullName;
+        await using var chown = ChildProcess.StartProgram("chown", "chown", ["65534", folder], _folder.Path);
+        Assert.Equal(0, await chown.WaitForExitAsync());
+        var publicAccess = UnixFileMode.OtherWrite | UnixFileMode.StickyBit;
+        File.SetUnixFileMode(_folder.Path, OwnerAccess | UnixFileMode.UserExecute | (isParentPublic ? publicAccess : UnixFileMode.None));
+
+        var failure = Record.Exception(() => ComponentSocket.Open(Path.Combine(folder, "daprdynamo.sock"), group: null).Dispose());
+
+        Assert.Equal(isParentPublic ? typeof(StartupFailureException) : null, failure?.GetType());
+    }
+
     [Fact]
     public async Task Idle_connection_is_left_for_the_sidecar_to_close()
     {
