@@ -14,7 +14,7 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     private readonly KeyIndexHealth _health = parts.File.KeyIndexHealth;
 
     private readonly KeyIndexVerifier _keyListVerifier =
-        new(parts.File.KeyIndexHealth, parts.Maintenance.Migration, space, parts.Log, parts.DatabaseWriter, parts.Readers);
+        new(parts.File.KeyIndexHealth, parts.Maintenance.Rebuilder, space, parts.Log, parts.DatabaseWriter, parts.Readers);
 
     public PartitionSummary? SummaryOf(int partition) => _totals.Of(partition)?.Summary;
 
@@ -55,7 +55,7 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     public ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) =>
         _keyListVerifier.VerifyBatchAsync(after, cancellationToken);
 
-    public void OnTransferPageStored() => parts.Maintenance.Migration.BulkLoad.OnPageStored();
+    public void OnTransferPageStored() => parts.Maintenance.Rebuilder.BulkLoad.OnPageStored();
 
     private static StoreBusyException CreateUnavailableException() => new("The store is building its index of the records.");
 

@@ -36,7 +36,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _space = space;
         _generation = generation;
         _components = parts;
-        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
+        _keyScanner = new(space, parts.Log, parts.Maintenance.Rebuilder, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
         _reader = new(parts.Readers, parts.RecordWriter);
         _closeTask = new(CloseAsync);
         _keyReader = new(parts, _reader, isClosed: () => _closeTask.IsValueCreated);
@@ -73,7 +73,7 @@ public sealed class SqliteRecordStore : IRecordStore
     /// index, or of indexing a bulk load; null if there is none. The store serves all requests, but during the first two,
     /// <see cref="Index"/> is unavailable.
     /// </summary>
-    public string? MigrationStatus => _components.Maintenance.Migration.Status;
+    public string? RebuildStatus => _components.Maintenance.Rebuilder.Status;
 
     /// <summary>Returns a sample of the times that the last minute's commits of records took to become durable, shortest first.</summary>
     public IReadOnlyList<TimeSpan> ReadFsyncDurations() => _components.Log.FsyncDurations.ReadSorted();
@@ -238,7 +238,7 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         _components.Log.ValueIndexes = wanted;
         return new(_components.DatabaseWriter.WriteAsync(
-            session => session.RunIndexingStep(wanted, _components.Maintenance.Migration.HasSpace), cancellationToken));
+            session => session.RunIndexingStep(wanted, _components.Maintenance.Rebuilder.HasSpace), cancellationToken));
     }
 
     /// <inheritdoc/>

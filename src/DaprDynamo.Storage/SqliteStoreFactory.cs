@@ -6,6 +6,7 @@ using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Log;
 using DaprDynamo.Storage.Maintenance;
+using DaprDynamo.Storage.Upgrades;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 
@@ -43,7 +44,7 @@ internal static class SqliteStoreFactory
             var generation = SqliteSchema.ReadGeneration(connection, file.ExceptionFactory);
             var inDatabase = SqliteSchema.ReadRecordCounts(connection, file.ExceptionFactory);
             var hints = SqliteSchema.ReadHintCounts(connection, file.ExceptionFactory);
-            var migrationPosition = MigrationTable.ReadPosition(connection);
+            var rebuildPosition = RebuildTable.ReadPosition(connection);
             openLog ??= LogFile.Open;
             var logs = TrackForDisposal(
                 opened, new LogFiles(folder, options.MaxLogSizeBytes, GenerationSource.Generate(), openLog, file.ExceptionFactory, time));
@@ -66,7 +67,7 @@ internal static class SqliteStoreFactory
             var log = new WriteAheadLog(
                 logs, recovered, database, vacuum, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
             var totals = new CurrentTotals(space, readers[0], log, file.KeyIndexHealth);
-            if (MigrationPosition.HasSummaries(migrationPosition))
+            if (RebuildPosition.HasSummaries(rebuildPosition))
             {
                 totals.Enable();
             }
@@ -76,17 +77,17 @@ internal static class SqliteStoreFactory
                 options, time, logger);
             var readPool = new ReadPool(readers[1..], file.ExceptionFactory);
             var repairing = new RepairingReader(readPool, changes);
-            var migration = new LayoutMigration(
-                migrationPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file,
+            var rebuilder = new KeyIndexRebuilder(
+                rebuildPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file,
                 step => repairing.RunAsync(
                     database, static (writer, run, token) => new(writer.WriteAsync(run, token)), step, CancellationToken.None),
                 () => changes.WriteAsync(static writer => writer.Totals.Enable(), CancellationToken.None),
                 readPool, time, logger);
             var maintenance = new BackgroundMaintenance(
-                migration,
+                rebuilder,
                 new SpaceReclaimer(
                     () => changes.WriteAsync(static writer => writer.StartFlushIfDue(), CancellationToken.None), vacuum, time),
-                new RowFilterBuilder(file.Filters, migration, space, database, repairing.ReadAsync, time));
+                new RowFilterBuilder(file.Filters, rebuilder, space, database, repairing.ReadAsync, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));
             database.Start("database writer");
@@ -181,7 +182,7 @@ internal static class SqliteStoreFactory
         }
         else
         {
-            SqliteSchema.RequireCompatibleDatabase(connection, space, file.ExceptionFactory);
+            SchemaUpgrade.RequireCompatibleDatabase(connection, space, file.ExceptionFactory);
             if (file.DatabaseSizeBytes <= options.MaxSizeBytesForIntegrityCheck)
             {
                 IntegrityCheck.CheckFile(connection, file);
@@ -192,10 +193,10 @@ internal static class SqliteStoreFactory
                     "Skipped the full integrity check of {File}, because the file is large", file.ExceptionFactory.DatabasePath);
             }
 
-            if (SqliteSchema.NeedsUpgrade(connection))
+            if (SchemaUpgrade.NeedsUpgrade(connection))
             {
                 logger.LogInformation("Upgrading {File} to the current format", file.ExceptionFactory.DatabasePath);
-                SqliteSchema.Upgrade(connection, file.ExceptionFactory);
+                SchemaUpgrade.Upgrade(connection, file.ExceptionFactory);
             }
 
             EnableIncrementalVacuum(connection, file, logger);

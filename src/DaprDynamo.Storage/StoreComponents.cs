@@ -13,7 +13,7 @@ namespace DaprDynamo.Storage;
 /// <param name="Cache">Caches recently used records and registers.</param>
 /// <param name="DatabaseWriter">Commits hints, metadata and flushed records to the database.</param>
 /// <param name="Readers">The pool of read connections.</param>
-/// <param name="Maintenance">Migrates and shrinks the database in the background.</param>
+/// <param name="Maintenance">Rebuilds the key index and shrinks the database in the background.</param>
 internal sealed record StoreComponents(
     FolderLock FolderLock,
     SqliteFile File,

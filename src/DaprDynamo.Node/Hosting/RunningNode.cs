@@ -59,8 +59,8 @@ internal sealed class RunningNode(
     /// </summary>
     internal ulong StorageGeneration { get; private set; }
 
-    /// <inheritdoc cref="SqliteRecordStore.MigrationStatus"/>
-    internal string? MigrationStatus => (_store as SqliteRecordStore)?.MigrationStatus;
+    /// <inheritdoc cref="SqliteRecordStore.RebuildStatus"/>
+    internal string? RebuildStatus => (_store as SqliteRecordStore)?.RebuildStatus;
 
     /// <summary>The zone in this node's settings, which the ring may not use yet.</summary>
     internal string ConfiguredZone => membership.Zone;

@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage.Database;
 /// <para>
 /// The index is a table and not a SQLite index, so that a memtable flush can write it in key order, separately from the records. Each of
 /// its pages is then written once per flush instead of once per key. Until a flush is complete, the memtable overrides both tables. The
-/// keys of a bulk load are added only after its end; see <see cref="MigrationPosition.DefersIndexingOf"/>.
+/// keys of a bulk load are added only after its end; see <see cref="RebuildPosition.DefersIndexingOf"/>.
 /// </para>
 /// </summary>
 internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable

@@ -18,7 +18,7 @@ internal sealed class RowRepair(
     SummaryWriter summaries, ValueIndexWriter valueIndexes)
 {
     private readonly bool _isIndexUsable =
-        !file.KeyIndexHealth.IsCorrupt && MigrationPosition.HasLiveKeys(MigrationTable.ReadPosition(connection));
+        !file.KeyIndexHealth.IsCorrupt && RebuildPosition.HasLiveKeys(RebuildTable.ReadPosition(connection));
 
     /// <summary>Marks registers as corrupt, even intact ones, because the acceptor may have voted or dropped them in between.</summary>
     /// <exception cref="StoreCorruptException">A key is unknown, so the acceptor has lost a vote and cannot tell which.</exception>

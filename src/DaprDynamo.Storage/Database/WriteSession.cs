@@ -20,7 +20,7 @@ internal sealed class WriteSession : IWriteSession
     private readonly PartitionSpace _space;
     private readonly SqliteFile _file;
     private readonly RecordTable _records;
-    private readonly MigrationTable _migration;
+    private readonly RebuildTable _rebuild;
     private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
     private readonly SummaryWriter _summaries;
@@ -51,7 +51,7 @@ internal sealed class WriteSession : IWriteSession
         _registers = new(connection, space);
         _summaries = new(connection, space, _records, _registers, file.KeyIndexHealth);
         _valueIndexes = new(connection, _records, file.KeyIndexHealth);
-        _migration = new(connection, space, KeyIndex, _summaries, file.KeyIndexHealth);
+        _rebuild = new(connection, space, KeyIndex, _summaries, file.KeyIndexHealth);
         _growthLimit = new(connection, file);
         _receipts = new(connection);
         _hints = new(connection, file.ExceptionFactory, _growthLimit, TrackWrittenBytes) { Counts = hints };
@@ -104,7 +104,7 @@ internal sealed class WriteSession : IWriteSession
         if (HasWritten && _file.KeyIndexHealth.IsCorrupt)
         {
             // Writes have skipped the index. Record that in the same transaction, so that it is rebuilt even after a crash.
-            _migration.WritePosition(MigrationPosition.RepairStart);
+            _rebuild.WritePosition(RebuildPosition.RepairStart);
         }
 
         if (HasWritten)
@@ -130,7 +130,7 @@ internal sealed class WriteSession : IWriteSession
     public void BeginOperation() => _changedRowCountBeforeOperation = ChangedRowCount;
 
     /// <summary>
-    /// Returns true only if the failed operation has changed no row. Otherwise a commit would store half of it: a migration step that runs
+    /// Returns true only if the failed operation has changed no row. Otherwise a commit would store half of it: a rebuild step that runs
     /// out of memory, for example, may have deleted rows without inserting them again.
     /// </summary>
     public bool CanContinueAfter(Exception error) =>
@@ -201,11 +201,11 @@ internal sealed class WriteSession : IWriteSession
             return;
         }
 
-        // Never defer a removal, because the migration only adds and replaces rows.
-        var migration = _migration.ReadPosition();
+        // Never defer a removal, because the rebuild only adds and replaces rows.
+        var rebuild = _rebuild.ReadPosition();
         foreach (var (key, state) in keys.Where(static pair => pair.Value.IsRecordCached))
         {
-            if (!state.HasValue || migration?.DefersIndexingOf(key) != true)
+            if (!state.HasValue || rebuild?.DefersIndexingOf(key) != true)
             {
                 KeyIndex.Set(state.ToListedKey(key));
                 TrackWrittenBytes(key.Utf8.Length);
@@ -220,7 +220,7 @@ internal sealed class WriteSession : IWriteSession
     /// <param name="hasSpace">Whether the disk has space for more terms.</param>
     public IndexingStep RunIndexingStep(ImmutableArray<IndexDefinition> wanted, bool hasSpace)
     {
-        var step = _valueIndexes.RunStep(wanted, mayBuild: hasSpace && MigrationPosition.HasLiveKeys(_migration.ReadPosition()));
+        var step = _valueIndexes.RunStep(wanted, mayBuild: hasSpace && RebuildPosition.HasLiveKeys(_rebuild.ReadPosition()));
         if (step.HasChanged)
         {
             TrackWrittenBytes(0);
@@ -233,11 +233,12 @@ internal sealed class WriteSession : IWriteSession
     /// <inheritdoc cref="GrowthLimit.ProtectReserve"/>
     public void ProtectDiskReserve(SpaceUse use) => _growthLimit.ProtectReserve(use);
 
-    /// <inheritdoc cref="MigrationTable.RunStep"/>
-    public MigrationPosition? RunMigrationStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables, bool isLoading)
+    /// <inheritdoc cref="RebuildTable.RunStep"/>
+    public RebuildPosition? RunRebuildStep(
+        RebuildPosition current, IReadOnlyCollection<string> corruptTables, bool isLoading, ValueMover move)
     {
         TrackWrittenBytes(0);
-        var next = _migration.RunStep(current, corruptTables, isLoading);
+        var next = _rebuild.RunStep(current, corruptTables, isLoading, move);
         _shrinker.MeasureFreePages();
         return next;
     }
@@ -344,7 +345,7 @@ internal sealed class WriteSession : IWriteSession
         _growthLimit.Dispose();
         _records.Dispose();
         KeyIndex.Dispose();
-        _migration.Dispose();
+        _rebuild.Dispose();
         _registers.Dispose();
         _summaries.Dispose();
         _valueIndexes.Dispose();

@@ -18,7 +18,7 @@ namespace DaprDynamo.Storage.Listing;
 /// </para>
 /// </summary>
 internal sealed class StoredKeyScanner(
-    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, KeyIndexHealth indexHealth, ReadPool readers,
+    PartitionSpace space, WriteAheadLog log, KeyIndexRebuilder rebuilder, KeyIndexHealth indexHealth, ReadPool readers,
     GroupCommitWriter<WriteSession> databaseWriter)
 {
     private const int MinDeletedKeysPerRemoval = 256;
@@ -30,7 +30,7 @@ internal sealed class StoredKeyScanner(
     public async ValueTask<KeyScan> ScanAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         var indexFault = indexHealth.Fault;
-        if (migration.HasLiveKeys)
+        if (rebuilder.HasLiveKeys)
         {
             var scan = await readers.ReadAsync(session => ScanIndex(session, query, indexFault), cancellationToken).ConfigureAwait(false);
 
@@ -51,7 +51,7 @@ internal sealed class StoredKeyScanner(
 
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
-        if (!migration.HasLiveKeys)
+        if (!rebuilder.HasLiveKeys)
         {
             // A bulk load began while this read was queued, so a flush may have left keys out of the index.
             return null;

@@ -41,7 +41,7 @@ internal sealed class MemTableFlusher(
             await PauseIfEarlyAsync(dueAtFraction, stopThrottling).ConfigureAwait(false);
         }
 
-        // Write the key index after all records, because a migration that is in progress copies records to the index. In the opposite
+        // Write the key index after all records, because a rebuild that is in progress copies records to the index. In the opposite
         // order, it could overwrite a new index entry with an old record.
         var indexed = 0;
         foreach (var keys in full.ListRecordsInKeyOrder().Chunk(MaxKeysPerIndexChunk))

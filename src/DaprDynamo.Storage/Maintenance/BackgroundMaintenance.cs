@@ -2,16 +2,16 @@ namespace DaprDynamo.Storage.Maintenance;
 
 /// <summary>Runs a store's background tasks from its opening until its closing.</summary>
 internal sealed class BackgroundMaintenance(
-    LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters) : IAsyncDisposable
+    KeyIndexRebuilder rebuilder, SpaceReclaimer reclaimer, RowFilterBuilder filters) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
     private Task _running = Task.CompletedTask;
 
-    public LayoutMigration Migration => migration;
+    public KeyIndexRebuilder Rebuilder => rebuilder;
 
     /// <summary>Starts the tasks. The store's writer threads must be running.</summary>
     public void Start() => _running = Task.WhenAll(
-        migration.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token));
+        rebuilder.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token));
 
     /// <summary>Stops the tasks, and waits for their current steps.</summary>
     public async ValueTask DisposeAsync()

@@ -13,7 +13,7 @@ namespace DaprDynamo.Storage.Maintenance;
 /// </summary>
 internal sealed class KeyIndexVerifier(
     KeyIndexHealth health,
-    LayoutMigration migration,
+    KeyIndexRebuilder rebuilder,
     PartitionSpace space,
     WriteAheadLog log,
     GroupCommitWriter<WriteSession> databaseWriter,
@@ -26,7 +26,7 @@ internal sealed class KeyIndexVerifier(
     /// <summary>Implements <see cref="IRecordIndex.VerifyKeyListAsync"/>.</summary>
     public async ValueTask<VerifiedPage> VerifyBatchAsync(Key? first, CancellationToken cancellationToken)
     {
-        if (!migration.HasLiveKeys)
+        if (!rebuilder.HasLiveKeys)
         {
             return default;
         }
@@ -56,7 +56,7 @@ internal sealed class KeyIndexVerifier(
 
     private void Verify(WriteSession session, List<Key> suspects)
     {
-        foreach (var key in suspects.Where(key => migration.HasLiveKeys && IsFlushed(key)))
+        foreach (var key in suspects.Where(key => rebuilder.HasLiveKeys && IsFlushed(key)))
         {
             session.KeyIndex.Verify(key);
         }

@@ -8,7 +8,7 @@ namespace DaprDynamo.Storage.Maintenance;
 /// <summary>Builds each <see cref="RowFilter"/> when it is due. It scans one partition at a time, so that reads can overtake it.</summary>
 internal sealed class RowFilterBuilder(
     RowFilters filters,
-    LayoutMigration migration,
+    KeyIndexRebuilder rebuilder,
     PartitionSpace space,
     GroupCommitWriter<WriteSession> databaseWriter,
     Func<Func<ReadSession, long>, CancellationToken, ValueTask<long>> readAsync,
@@ -37,8 +37,8 @@ internal sealed class RowFilterBuilder(
             {
                 await Task.Delay(CheckInterval, time, closing).ConfigureAwait(false);
 
-                // Wait for the migration, because until then large values lie within the rows, and make a scan slow.
-                foreach (var (filter, scan) in _tables.Where(table => migration.HasMovedLargeValues && table.Filter.IsBuildDue))
+                // Wait for the rebuilder, because until then large values lie within the rows, and make a scan slow.
+                foreach (var (filter, scan) in _tables.Where(table => rebuilder.HasMovedLargeValues && table.Filter.IsBuildDue))
                 {
                     await BuildAsync(filter, scan, closing).ConfigureAwait(false);
                 }

@@ -31,7 +31,7 @@ public partial class LayerTests
             "Replication", "Paxos", "Transfers", "AntiEntropy", "Reaping", "Recovery", "Gossip", "Rebalancing", "Health", "Listing",
             "Watches", "Operations", "Transactions", "Backups",
         ],
-        ["DaprDynamo.Storage"] = ["Configuration", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
+        ["DaprDynamo.Storage"] = ["Configuration", "Counts", "Commits", "Database", "Upgrades", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
         ["DaprDynamo.Contracts"] = ["Text", "Connections", "PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =

@@ -141,7 +141,7 @@ public sealed class BulkLoadTests : IDisposable
         await AssertListingAsync(store);
         await store.AssertIndexIsRightAsync(Space, leaves: 1);
         Assert.Empty(await store.ScrubAsync(Space));
-        Assert.Null(store.MigrationStatus);
+        Assert.Null(store.RebuildStatus);
     }
 
     private Task WaitForIndexAsync(SqliteRecordStore store, Func<Task> betweenStepsAsync) => Poll.UntilAsync(
@@ -149,9 +149,9 @@ public sealed class BulkLoadTests : IDisposable
         {
             _time.Advance(BulkLoadDetector.MaxGap);
             await betweenStepsAsync();
-            return store.MigrationStatus is null;
+            return store.RebuildStatus is null;
         },
-        () => store.MigrationStatus!);
+        () => store.RebuildStatus!);
 
     private SqliteRecordStore Open() => SqliteStoreFactory.Open(
         new SqliteStoreOptions { Folder = _folder.FullPath, MaxLogSizeBytes = 256 * 1024 }, Space, _time, NullLogger.Instance);

@@ -211,7 +211,7 @@ public sealed class CorruptKeyTests : IDisposable
             Corrupt(Keys[corrupt], offset: 0, mask: 0x01);
             await using var store = SqliteStoreFactory.Open(
                 new() { Folder = _folder.FullPath }, Space, new FakeTimeProvider(), NullLogger.Instance,
-                readVolumeSpace: _ => (LayoutMigration.MinFreeSizeBytes - 1, 1L << 30));
+                readVolumeSpace: _ => (KeyIndexRebuilder.MinFreeSizeBytes - 1, 1L << 30));
 
             var listed = await store.ScanKeysAsync(Query(Space, 100) with { Range = new(After: Keys[corrupt - 2]) }, None);
 

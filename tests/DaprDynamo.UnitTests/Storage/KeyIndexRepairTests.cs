@@ -47,7 +47,7 @@ public sealed class KeyIndexRepairTests : IDisposable
         {
             await AssertListingAsync(store, 1000);
 
-            Assert.StartsWith("The key index was corrupt, and is ", store.MigrationStatus, StringComparison.Ordinal);
+            Assert.StartsWith("The key index was corrupt, and is ", store.RebuildStatus, StringComparison.Ordinal);
             await WaitForRebuildAsync(store, 1000);
         }
 
@@ -71,7 +71,7 @@ public sealed class KeyIndexRepairTests : IDisposable
         var listed = await store.ScanAllAsync(Query(Space, 100) with { Range = new(Key("k/")) { IsReversed = isReversed } });
 
         Assert.Equal(isReversed ? Numbered("k/", 21).Reverse() : Numbered("k/", 21), listed.Select(each => each.Key));
-        Assert.NotNull(store.MigrationStatus);
+        Assert.NotNull(store.RebuildStatus);
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class KeyIndexRepairTests : IDisposable
         await model.ChangeAsync(store, 300);
         await model.AssertScansAgreeAsync(store, 100);
 
-        Assert.Equal(hasIndex, store.MigrationStatus is null);
+        Assert.Equal(hasIndex, store.RebuildStatus is null);
     }
 
     [Theory]
@@ -129,14 +129,14 @@ public sealed class KeyIndexRepairTests : IDisposable
                 _ => Task.CompletedTask,
             });
 
-            Assert.NotNull(store.MigrationStatus);
+            Assert.NotNull(store.RebuildStatus);
             await store.ChangeAllAsync(Numbered("k/", 600), _ => Tombstone());
             await WaitForRebuildAsync(store, 400);
         }
 
         await using var reopened = Open(_folder, isCheckedAtStartup: true);
         await AssertListingAsync(reopened, 400);
-        Assert.Null(reopened.MigrationStatus);
+        Assert.Null(reopened.RebuildStatus);
     }
 
     [Fact]
@@ -169,10 +169,10 @@ public sealed class KeyIndexRepairTests : IDisposable
             _folder.OverwritePages(static page => IsIndexPage(page, "k/00500"u8));
         }
 
-        LeaveFreeOnDisk(LayoutMigration.MinFreeSizeBytes - (4 * Mebibyte));
+        LeaveFreeOnDisk(KeyIndexRebuilder.MinFreeSizeBytes - (4 * Mebibyte));
         await using var store = Open(_folder, hasLog: false);
         await AssertListingAsync(store, 1008);
-        await Poll.UntilAsync(() => store.MigrationStatus!.EndsWith("are free.", StringComparison.Ordinal), () => store.MigrationStatus!);
+        await Poll.UntilAsync(() => store.RebuildStatus!.EndsWith("are free.", StringComparison.Ordinal), () => store.RebuildStatus!);
 
         await store.ChangeAllAsync(Numbered("large/", 8), _ => Tombstone());
 
@@ -187,7 +187,7 @@ public sealed class KeyIndexRepairTests : IDisposable
         _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}");
 
         // The rebuild cannot start on a nearly full disk, and writes go directly to the database.
-        LeaveFreeOnDisk(LayoutMigration.MinFreeSizeBytes - Mebibyte);
+        LeaveFreeOnDisk(KeyIndexRebuilder.MinFreeSizeBytes - Mebibyte);
         await using var store = Open(_folder);
         await AssertListingAsync(store, 1000);
         await store.ChangeAsync(Key("new"), Write("v"), None);
@@ -215,7 +215,7 @@ public sealed class KeyIndexRepairTests : IDisposable
 
         await store.ScrubAsync(Space);
 
-        Assert.NotNull(store.MigrationStatus);
+        Assert.NotNull(store.RebuildStatus);
         await WaitForRebuildAsync(store, keyCount);
     }
 
@@ -232,7 +232,7 @@ public sealed class KeyIndexRepairTests : IDisposable
             var scrub = store.ScrubAsync(Space);
             await store.ChangeAllAsync(Numbered("k/", 1000).Skip(round % 7 * 100).Take(100), round % 2 == 0 ? _ => null : Write("v"));
             Assert.Empty(await scrub);
-            Assert.Null(store.MigrationStatus);
+            Assert.Null(store.RebuildStatus);
         }
     }
 
@@ -256,12 +256,12 @@ public sealed class KeyIndexRepairTests : IDisposable
             {
                 await AssertListingAsync(store, keyCount);
                 _time.Advance(TimeSpan.FromSeconds(10));
-                return store.MigrationStatus is null;
+                return store.RebuildStatus is null;
             },
-            () => store.MigrationStatus!);
+            () => store.RebuildStatus!);
         await AssertListingAsync(store, keyCount);
         await store.AssertIndexIsRightAsync(Space, leaves: 1);
-        Assert.Null(store.MigrationStatus);
+        Assert.Null(store.RebuildStatus);
     }
 
     private async Task FillAsync(int count = 1000)

@@ -43,10 +43,10 @@ public sealed class MigrationFaultTests : IDisposable
         // The first step and these writes are queued for the same thread, so they can share a transaction.
         await Task.WhenAll(Numbered("h/", 20).Select(key => store.ChangeHintAsync("node-2", key, Write("v"), None).AsTask()));
         await Poll.UntilAsync(
-            () => store.MigrationStatus!.Contains("cannot continue", StringComparison.Ordinal),
-            () => $"Not paused. {store.MigrationStatus}");
+            () => store.RebuildStatus!.Contains("cannot continue", StringComparison.Ordinal),
+            () => $"Not paused. {store.RebuildStatus}");
 
-        Assert.Contains("delete this node's data directory", store.MigrationStatus, StringComparison.Ordinal);
+        Assert.Contains("delete this node's data directory", store.RebuildStatus, StringComparison.Ordinal);
         Assert.Equal(StoredValue, Value(await store.ReadAsync(Key("k/00999"), None)));
         Assert.Equal(10, (await store.ScanAllAsync(Query(OnePartition, 10, "k/0090"))).Count);
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ScanAllAsync(Query(OnePartition, 100)));
@@ -58,10 +58,10 @@ public sealed class MigrationFaultTests : IDisposable
         await Poll.UntilAsync(
             () =>
             {
-                _time.Advance(LayoutMigration.CorruptionRetryInterval);
-                return store.MigrationStatus is null;
+                _time.Advance(KeyIndexRebuilder.CorruptionRetryInterval);
+                return store.RebuildStatus is null;
             },
-            () => store.MigrationStatus!);
+            () => store.RebuildStatus!);
         Assert.Equal(Numbered("k/", 1000), (await store.ScanAllAsync(Query(OnePartition, 500))).Select(listed => listed.Key));
     }
 

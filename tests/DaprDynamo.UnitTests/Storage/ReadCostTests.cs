@@ -52,7 +52,7 @@ public sealed class ReadCostTests : IDisposable
         {
             _folder.Execute(EarlierStoreFormats.RevertSql(5));
             await using var store = await OpenAsync(TimeProvider.System);
-            await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+            await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
         }
 
         AssertReadsAtMost(BudgetBytes, session => Assert.Equal(10, List(session, "a/").Keys.Count));

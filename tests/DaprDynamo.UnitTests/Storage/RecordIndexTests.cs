@@ -39,7 +39,7 @@ public sealed class RecordIndexTests : IDisposable
             await using var store = Open(_folder, logSizeBytes);
             await ChangeAndCheckAsync(store, random);
             Assert.Empty(await store.ScrubAsync(Space));
-            Assert.Null(store.MigrationStatus);
+            Assert.Null(store.RebuildStatus);
         }
 
         await using var running = Open(_folder, logSizeBytes: 1 << 20);
@@ -77,7 +77,7 @@ public sealed class RecordIndexTests : IDisposable
         {
             await ChangeAsync(store, random);
         }
-        while (store.MigrationStatus is not null);
+        while (store.RebuildStatus is not null);
 
         await store.AssertIndexIsRightAsync(Space, nowMs: 10, leaves: 0xF);
     }
@@ -117,7 +117,7 @@ public sealed class RecordIndexTests : IDisposable
 
         Assert.Empty(await store.ScrubAsync(Space));
 
-        await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+        await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
         await store.AssertIndexIsRightAsync(Space, nowMs: 100);
     }
 
@@ -143,7 +143,7 @@ public sealed class RecordIndexTests : IDisposable
 
         await store.ChangeAsync(Keys[50], _ => Tombstone(), None);
 
-        await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+        await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
         await store.AssertIndexIsRightAsync(Space);
     }
 
@@ -161,7 +161,7 @@ public sealed class RecordIndexTests : IDisposable
 
         await store.AssertIndexIsRightAsync(Space, nowMs: 100);
         Assert.Empty(await store.ScrubAsync(Space));
-        Assert.Null(store.MigrationStatus);
+        Assert.Null(store.RebuildStatus);
     }
 
     [Fact]

@@ -185,7 +185,7 @@ public sealed class SqliteDurabilityTests : IDisposable
 
         await using (var store = await OpenAsync())
         {
-            Assert.Null(store.MigrationStatus);
+            Assert.Null(store.RebuildStatus);
             Assert.NotNull(await store.ReadAsync(Key("k"), None));
         }
 

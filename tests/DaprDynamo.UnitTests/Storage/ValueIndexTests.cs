@@ -204,7 +204,7 @@ public sealed class ValueIndexTests : IDisposable
         Assert.Empty(needsScrub ? await store.ScrubAsync(Space) : []);
 
         await AssertMatchesAreFoundAsync(store, SiteThree);
-        Assert.NotNull(store.MigrationStatus);
+        Assert.NotNull(store.RebuildStatus);
         await store.ChangeAllAsync([Key("k/00000")], WriteSite(3));
         await WaitForMigrationAsync(store);
         await BuildAsync(store, BySite);
@@ -222,7 +222,7 @@ public sealed class ValueIndexTests : IDisposable
             var scrub = store.ScrubAsync(Space);
             await store.ChangeAllAsync(Numbered("k/", 1000).Skip(round % 5 * 200).Take(200), WriteSite(round));
             Assert.Empty(await scrub);
-            Assert.Null(store.MigrationStatus);
+            Assert.Null(store.RebuildStatus);
         }
     }
 
@@ -252,7 +252,7 @@ public sealed class ValueIndexTests : IDisposable
             store.Index.OnTransferPageStored();
         }
 
-        await Poll.UntilAsync(() => store.MigrationStatus is not null, () => "The load is not detected.");
+        await Poll.UntilAsync(() => store.RebuildStatus is not null, () => "The load is not detected.");
         await BuildAsync(store, BySite);
         await WaitForMigrationAsync(store);
         await BuildAsync(store, BySite);
@@ -267,7 +267,7 @@ public sealed class ValueIndexTests : IDisposable
         await FillAsync(buildsIndex: false);
         await using var store = Open();
 
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes / 2;
+        _freeSizeBytes = KeyIndexRebuilder.MinFreeSizeBytes / 2;
         Assert.Empty(await BuildAsync(store, BySite));
         _freeSizeBytes = 1L << 40;
         Assert.Equal(BySite, (await BuildAsync(store, BySite)).AsEnumerable());
@@ -309,9 +309,9 @@ public sealed class ValueIndexTests : IDisposable
         () =>
         {
             _time.Advance(BulkLoadDetector.MaxGap);
-            return store.MigrationStatus is null;
+            return store.RebuildStatus is null;
         },
-        () => store.MigrationStatus!);
+        () => store.RebuildStatus!);
 
     /// <summary>Writes 1,000 keys, whose site is their last digit.</summary>
     private async Task FillAsync(bool buildsIndex = true)

@@ -59,7 +59,7 @@ public sealed class ReleasedFolderTests
                 TimeProvider.System,
                 NullLogger.Instance,
                 CancellationToken.None);
-            await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+            await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
             var earlierCopyCount = copies.Count;
             for (var partition = 0; partition < 16; partition++)
             {

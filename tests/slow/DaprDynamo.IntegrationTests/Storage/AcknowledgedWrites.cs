@@ -57,7 +57,7 @@ internal sealed class AcknowledgedWrites
             none);
         Assert.True(_generation == 0 || _generation == store.StorageGeneration, "The generation changed.");
         _generation = store.StorageGeneration;
-        await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+        await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
         var records = new List<ListedKey>();
         for (var partition = 0; partition < CrashRecords.Space.Count; partition++)
         {

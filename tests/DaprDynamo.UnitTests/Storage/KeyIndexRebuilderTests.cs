@@ -14,7 +14,7 @@ using static DaprDynamo.UnitTests.Storage.StoreKeys;
 namespace DaprDynamo.UnitTests.Storage;
 
 /// <summary>Tests the background migration of a database from an earlier release's layout.</summary>
-public sealed class LayoutMigrationTests : IDisposable
+public sealed class KeyIndexRebuilderTests : IDisposable
 {
     private const long TotalSizeBytes = 1L << 40;
 
@@ -82,7 +82,7 @@ public sealed class LayoutMigrationTests : IDisposable
 
             await store.WriteMetadataAsync("waits for the step", new byte[1], None);
             await AssertContentsAsync(store, expected);
-            isComplete = store.MigrationStatus is null;
+            isComplete = store.RebuildStatus is null;
         }
 
         Assert.InRange(starts, 9, 14);
@@ -109,22 +109,22 @@ public sealed class LayoutMigrationTests : IDisposable
     public async Task Store_opens_on_a_nearly_full_disk_and_migrates_when_space_is_freed()
     {
         await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 10), Write(Large)));
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        _freeSizeBytes = KeyIndexRebuilder.MinFreeSizeBytes - 1;
         var time = new FakeTimeProvider();
 
         await using var opened = Open(_folder, time);
 
         Assert.Equal(
-            "The data directory is 0 % migrated. The migration continues when 32 MiB of disk space are free.", opened.MigrationStatus);
+            "The data directory is 0 % migrated. The migration continues when 32 MiB of disk space are free.", opened.RebuildStatus);
         await AssertContentsAsync(opened, Numbered("k/", 10).ToDictionary(key => key, _ => Large));
         Volatile.Write(ref _freeSizeBytes, TotalSizeBytes);
         await Poll.UntilAsync(
             () =>
             {
                 time.Advance(TimeSpan.FromSeconds(10));
-                return opened.MigrationStatus is null;
+                return opened.RebuildStatus is null;
             },
-            () => opened.MigrationStatus!);
+            () => opened.RebuildStatus!);
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class LayoutMigrationTests : IDisposable
     {
         Key[] keys = [.. Numbered("a/", 400), .. Numbered("é/", 1200), .. Numbered("\uFFEE/", 200), .. Numbered("\U0001F600/", 400)];
         await CreateAsync(5, store => store.ChangeAllAsync(keys.Where((_, i) => i % 3 != 0), Write("v")));
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        _freeSizeBytes = KeyIndexRebuilder.MinFreeSizeBytes - 1;
         await using var store = Open(_folder, new FakeTimeProvider());
 
         // Free the space again, so that the writes go to the memtable. The migration stays paused, because the fake clock never advances.
@@ -192,7 +192,7 @@ public sealed class LayoutMigrationTests : IDisposable
 
         var listed = await store.ScanAllAsync(Query(Space, limit, prefix));
 
-        Assert.NotNull(store.MigrationStatus);
+        Assert.NotNull(store.RebuildStatus);
         Assert.Equal(
             keys.Where((key, i) => i % 700 >= 100 && (prefix is null || key.Utf8.Span.StartsWith(Key(prefix).Utf8.Span))),
             listed.Select(key => key.Key));
@@ -203,7 +203,7 @@ public sealed class LayoutMigrationTests : IDisposable
     {
         await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 10), Write("v")));
         _folder.Execute($"UPDATE records SET seal = {RowChecksum.Unreadable} WHERE key = CAST('k/00001' AS BLOB)");
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        _freeSizeBytes = KeyIndexRebuilder.MinFreeSizeBytes - 1;
         await using var store = Open(_folder, new FakeTimeProvider());
         using var allQueued = new ManualResetEventSlim();
         var isOvertaken = false;
@@ -252,7 +252,7 @@ public sealed class LayoutMigrationTests : IDisposable
     private async Task<SqliteRecordStore> OpenAndMigrateAsync(StoreFolder folder)
     {
         var store = Open(folder, TimeProvider.System);
-        await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+        await Poll.UntilAsync(() => store.RebuildStatus is null, () => store.RebuildStatus!);
         return store;
     }
 

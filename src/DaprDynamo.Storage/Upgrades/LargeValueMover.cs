@@ -1,8 +1,9 @@
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Database;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace DaprDynamo.Storage.Database;
+namespace DaprDynamo.Storage.Upgrades;
 
 /// <summary>
 /// Moves the large values that an earlier release stored in their rows to the <see cref="LargeValueTable"/>. Values and checksums are
@@ -20,24 +21,21 @@ internal sealed class LargeValueMover(
     private const int MaxMovedSizeBytes = 1024 * 1024;
     private const int ValueColumnIndex = 2;
 
+    private static readonly string[] RecordColumns = ["epoch", "changed_at_ms", "seal", "siblings", "values_size_bytes", "expires_at_ms"];
+
     private readonly string _integerColumnsSql = string.Join(", ", integerColumns);
 
-    public static LargeValueMover OfRecords(SqliteConnection connection, PartitionSpace space) => new(
-        connection, space, "records", "versions", ["epoch", "changed_at_ms", "seal", "siblings", "values_size_bytes", "expires_at_ms"]);
-
-    public static LargeValueMover OfRegisters(SqliteConnection connection, PartitionSpace space) =>
-        new(connection, space, "registers", "register", ["seal"]);
-
-    /// <summary>Moves the next large values, in the table's order.</summary>
-    /// <param name="first">The key of the first row to examine; null to start at the beginning.</param>
-    /// <returns>The key at which to continue; null at the end of the table.</returns>
-    public Key? MoveBatch(Key? first)
+    /// <inheritdoc cref="ValueMover"/>
+    public static Key? MoveBatch(SqliteConnection connection, PartitionSpace space, RebuildPosition position)
     {
-        var (rows, next) = ReadBatch(first);
+        var mover = position.Stage == RebuildStage.MoveRecordValues
+            ? new LargeValueMover(connection, space, "records", "versions", RecordColumns)
+            : new LargeValueMover(connection, space, "registers", "register", ["seal"]);
+        var (rows, next) = mover.ReadBatch(position.NextKey);
 
         // Delete the rows and insert them again, because SQLite merges underfull pages only on a delete. After an update, the space that
         // the values took in the B-tree's pages would not be available for their copies.
-        Insert(Delete(rows));
+        mover.Insert(mover.Delete(rows));
         return next;
     }
 
