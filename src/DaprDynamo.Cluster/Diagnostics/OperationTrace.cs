@@ -21,7 +21,7 @@ public readonly record struct OperationTrace
         Operation = operation;
 
         // Only an operation that turns out to be slow is kept without its calls, and its wait for a proposer is the usual reason.
-        var mayWaitForProposer = operation.MayUseProposer || !operation.IsRead;
+        var mayWaitForProposer = operation.Route != OperationRoute.QuorumRead;
         Calls = recordsCalls || mayWaitForProposer ? new TracedCalls(time, _startedAt, recordsCalls) : null;
     }
 

@@ -11,23 +11,31 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Quorum">How many replicas must respond, 1 or more. A value above N means N, and null means the cluster's default.</param>
 public abstract record KeyOperation(Key Key, int? Quorum)
 {
+    private readonly OperationRoute _proposerRoute;
+
     /// <summary>
     /// Whether the operation is linearizable: a conditional write, an overwrite or a strong read. Paxos among the key's own replicas orders
     /// these operations, so each sees all that completed before it began. Fallback nodes do not take part.
     /// </summary>
-    public bool IsLinearizable { get; init; }
+    public bool IsLinearizable
+    {
+        get => _proposerRoute != default;
+        init => _proposerRoute = value ? OperationRoute.Proposer : default;
+    }
 
-    /// <summary>
-    /// Whether the operation is a renewal or a delete without a clock that a node has made linearizable. Its client expects the statuses
-    /// and quorums of a quorum write.
-    /// </summary>
-    internal bool IsOrderedWrite { get; init; }
-
-    /// <summary>
-    /// Whether the key's proposer may execute the operation: it is linearizable, or becomes an <see cref="IsOrderedWrite">ordered
-    /// write</see> while a majority of the replicas is healthy.
-    /// </summary>
-    public bool MayUseProposer => IsLinearizable || this is WriteKey { Value: null, Seen: null } or ReadKey { ExtendExpiryToMs: not 0 };
+    /// <summary>How the cluster executes the operation. Only the routes of linearizable operations can be assigned.</summary>
+    public OperationRoute Route
+    {
+        get => this switch
+        {
+            { IsLinearizable: true } => _proposerRoute,
+            { IsRead: true } => OperationRoute.QuorumRead,
+            ReadKey or WriteKey { Value: null, Seen: null } => OperationRoute.OrderedIfHealthy,
+            WriteKey { KeepsExpiry: true } => OperationRoute.QuorumWriteAtProposer,
+            _ => OperationRoute.QuorumWrite,
+        };
+        internal init => _proposerRoute = value;
+    }
 
     /// <summary>
     /// The cluster time from which the operation must not change its key, in milliseconds since 1970; 0 for no limit. Unlike a timeout, it
@@ -156,6 +164,28 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
 /// <param name="Value">JSON text in UTF-8.</param>
 /// <param name="ExpiresAtMs">When the value expires, in milliseconds since 1970; 0 for never.</param>
 public readonly record struct FurtherSibling(ReadOnlyMemory<byte> Value, long ExpiresAtMs);
+
+/// <summary>The ways in which the cluster executes an operation.</summary>
+public enum OperationRoute
+{
+    /// <summary>The node that receives the read asks a quorum.</summary>
+    QuorumRead,
+
+    /// <summary>Any replica coordinates the write.</summary>
+    QuorumWrite,
+
+    /// <summary>A quorum put that keeps the expiry. It must not run twice, so it goes to the proposer's node without hedging.</summary>
+    QuorumWriteAtProposer,
+
+    /// <summary>A renewal, or a delete without a clock: an <see cref="OrderedWrite"/> while a majority is healthy.</summary>
+    OrderedIfHealthy,
+
+    /// <summary>The key's proposer executes the write, but the client expects the statuses and quorums of a quorum write.</summary>
+    OrderedWrite,
+
+    /// <summary>The key's proposer executes the operation, which the client has requested as linearizable.</summary>
+    Proposer,
+}
 
 /// <summary>The kinds of operation. The numbers are sent between nodes and must not change.</summary>
 public enum Verb

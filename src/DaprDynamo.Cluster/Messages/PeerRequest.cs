@@ -309,7 +309,7 @@ public abstract record PeerRequest
         renewsIf =
             f.LengthDelimitedField(
                 5, renewsIf, CoreTypeCodecs.Condition, absent: Condition.None, isPresent: renewsIf != Condition.None);
-        var isOrderedWrite = f.Flag(6, m?.IsOrderedWrite);
+        var isOrderedWrite = f.Flag(6, m?.Route == OperationRoute.OrderedWrite);
         var renewsNotAfterMs = f.Number(7, (m as ReadKey)?.NotAfterMs);
         var maxBlockedMs = f.Number(8, m?.MaxBlockedMs);
         var operation = m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
@@ -320,7 +320,8 @@ public abstract record PeerRequest
             NotAfterMs = renewsNotAfterMs,
         };
         var needsCopy = m is null && (isOrderedWrite || maxBlockedMs > 0);
-        return needsCopy ? operation with { IsOrderedWrite = isOrderedWrite, MaxBlockedMs = maxBlockedMs } : operation;
+        var route = isOrderedWrite ? OperationRoute.OrderedWrite : OperationRoute.Proposer;
+        return needsCopy ? operation with { Route = route, MaxBlockedMs = maxBlockedMs } : operation;
     }
 
     private static WriteKey LinearizableWriteFields(ref FieldCodec f, WriteKey? m, Key key, int? quorum)

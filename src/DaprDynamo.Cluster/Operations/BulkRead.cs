@@ -39,8 +39,7 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
 
     private int MaxRecordSizeBytes => Node.Options.Capacity.MaxSmallRecordSizeBytes;
 
-    internal static bool CanServe(KeyOperation operation, bool isStrong) =>
-        operation is ReadKey { ExtendExpiryToMs: 0 } && operation.IsLinearizable == isStrong;
+    internal static bool CanServe(KeyOperation operation, bool isStrong) => operation.IsRead && operation.IsLinearizable == isStrong;
 
     /// <summary>Sets the results of those reads whose keys are at rest.</summary>
     /// <param name="indexes">Positions in the batch. The ring must not be changing.</param>
@@ -181,20 +180,8 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
             return;
         }
 
-        var found = now.WithoutExpired(record);
-        if (!isStrong && found.Siblings.Length > 1)
-        {
-            Node.Statistics.CountReadWithSiblings();
-        }
-
-        var result = new OperationResult(found.IsLive ? OperationStatus.Found : OperationStatus.NotFound, Node.SelfId, OperationEffect.None)
-        {
-            Versions = found,
-            CausalContext = found.Context,
-            Responders = read.AskedIds,
-            RequiredResponses = read.RequiredResponses,
-            ReplicaCount = read.ReplicaCount,
-        };
+        var quorum = new ReadQuorum(IsReached: true, read.AskedIds, read.RequiredResponses, read.ReplicaCount);
+        var result = quorum.ResultOf(Node, results.Operations[read.Index], record, now);
         read.Trace?.Complete(result);
         results.Set(read.Index, result);
     }

@@ -23,7 +23,7 @@ internal static class CoordinatorRules
 
         var list = view.PreferenceListOf(operation.Key);
         var quorums = view.Settings.Quorum;
-        var byDefault = operation is { IsRead: true, MayUseProposer: false } ? quorums.ReadQuorum : quorums.WriteQuorum;
+        var byDefault = operation.Route == OperationRoute.QuorumRead ? quorums.ReadQuorum : quorums.WriteQuorum;
         var missing = Math.Min(list.ReplicaIds.Length, quorums.EffectiveQuorum(operation.Quorum, byDefault));
         var candidates = isSloppy ? list.AllMemberIds : list.ReplicaIds;
         for (var i = 0; i < candidates.Length && missing > 0; i++)

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -18,35 +19,17 @@ internal sealed class KeyOperationCoordinator(
     NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer, OrderedWriteCoordinator ordered, VoteReader votes)
 {
     internal Task<AttemptResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        operation.Operation switch
+        operation.Operation.Route switch
         {
-            { IsLinearizable: true, IsOrderedWrite: false } => proposer.ExecuteAsync(operation),
-            WriteKey or ReadKey { ExtendExpiryToMs: not 0 } => ChangeAsync(operation, cancellationToken),
-            _ => ReadAsync(operation, cancellationToken),
+            OperationRoute.Proposer => proposer.ExecuteAsync(operation),
+            OperationRoute.QuorumRead => ReadAsync(operation, cancellationToken),
+            _ => ChangeAsync(operation, cancellationToken),
         };
 
     private async Task<AttemptResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var outcome = await reads.ReadAsync(operation, cancellationToken);
-        if (await FindReasonToStartAgainAsync(operation, outcome) is { } stopped)
-        {
-            return stopped;
-        }
-
-        var read = outcome.Progress;
-        var now = node.ClusterTime.Read();
-        if (read.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(read.MergedRecord))
-        {
-            return OperationResult.ClusterTimeUnknown(node.SelfId);
-        }
-
-        var found = now.WithoutExpired(read.MergedRecord);
-        if (read.Verdict == QuorumVerdict.Reached && found.Siblings.Length > 1)
-        {
-            node.Statistics.CountReadWithSiblings();
-        }
-
-        return ResultOf(operation, read, found, found.IsLive ? OperationStatus.Found : OperationStatus.NotFound);
+        return await FindReasonToStartAgainAsync(operation, outcome) ?? ResultOf(operation, outcome.Progress, node.ClusterTime.Read());
     }
 
     /// <returns>Null if the operation can use what it has read.</returns>
@@ -57,7 +40,8 @@ internal sealed class KeyOperationCoordinator(
             return new NeedsMemory(read.SizeBytesToReserve);
         }
 
-        var pending = read.Progress.FindPendingWrite(Majority.Of(operation.PreferenceList.ReplicaIds.Length));
+        var replicaCount = operation.PreferenceList.ReplicaIds.Length;
+        var pending = read.Progress.FindPendingWrite(Majority.Of(replicaCount));
         if (pending == PendingWrite.None || operation.FirstRead is not null || read.Progress.Verdict != QuorumVerdict.Reached)
         {
             return null;
@@ -77,8 +61,8 @@ internal sealed class KeyOperationCoordinator(
             return null;
         }
 
-        var failure = ResultOf(operation, read.Progress, DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached);
-        return new MetPendingWrite(record, failure with { Responders = [] });
+        var none = new ReadQuorum(IsReached: false, Responders: [], read.Progress.RequiredResponses, replicaCount);
+        return new MetPendingWrite(record, none.ResultOf(node, operation.Operation, DottedVersionVectorSet.Empty, now: default));
     }
 
     /// <summary>Reads a key and extends the expiry of its values. The values keep their dots, so the renewal creates no sibling.</summary>
@@ -122,7 +106,7 @@ internal sealed class KeyOperationCoordinator(
         {
             var change = operation.Operation switch
             {
-                { IsOrderedWrite: true } => ordered.ExecuteAsync(operation, cancellationToken),
+                { Route: OperationRoute.OrderedWrite } => ordered.ExecuteAsync(operation, cancellationToken),
                 WriteKey write => WriteAsync(operation, write, cancellationToken),
                 var renewal => ReadAndRenewAsync(operation, ((ReadKey)renewal).ExtendExpiryToMs, cancellationToken),
             };
@@ -175,14 +159,9 @@ internal sealed class KeyOperationCoordinator(
         var now = node.ClusterTime.Read();
         var known = read?.MergedRecord ?? DottedVersionVectorSet.Empty;
         var found = now.WithoutExpired(known);
-        if (read?.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(known))
+        if (read is not null && (read.Verdict != QuorumVerdict.Reached || !now.CanDetermineExpiry(known) || !write.Expected.IsMetBy(found)))
         {
-            return OperationResult.ClusterTimeUnknown(node.SelfId);
-        }
-
-        if (read is not null && (read.Verdict != QuorumVerdict.Reached || !write.Expected.IsMetBy(found)))
-        {
-            return ResultOf(operation, read, found, found.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound);
+            return ResultOf(operation, read, now);
         }
 
         // The values that the write replaces are fixed from here on, so it cannot remove a later one, however long this node pauses.
@@ -226,16 +205,13 @@ internal sealed class KeyOperationCoordinator(
             : ResultOf(outcome, current.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound, current.Context, current);
     }
 
-    private OperationResult ResultOf(
-        RunningOperation operation, ReadProgress read, DottedVersionVectorSet found, OperationStatus statusOnQuorum) =>
-        new(read.Verdict == QuorumVerdict.Reached ? statusOnQuorum : OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None)
-        {
-            Versions = found,
-            CausalContext = found.Context,
-            Responders = ImmutableArray.CreateRange(read.Responses, static answer => answer.NodeId),
-            RequiredResponses = read.RequiredResponses,
-            ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
-        };
+    private OperationResult ResultOf(RunningOperation operation, ReadProgress read, TimeReading now)
+    {
+        var responders = ImmutableArray.CreateRange(read.Responses, static response => response.NodeId);
+        var replicaCount = operation.PreferenceList.ReplicaIds.Length;
+        var quorum = new ReadQuorum(read.Verdict == QuorumVerdict.Reached, responders, read.RequiredResponses, replicaCount);
+        return quorum.ResultOf(node, operation.Operation, read.MergedRecord, now);
+    }
 
     private OperationResult ResultOf(
         QuorumWriteOutcome write, OperationStatus statusOnQuorum, VersionVector seen, DottedVersionVectorSet versions)

@@ -261,12 +261,12 @@ internal sealed class OperationRouter(
             return Task.FromResult<AttemptResult>(late);
         }
 
-        return operation.Operation switch
+        return operation.Operation.Route switch
         {
-            { IsLinearizable: true } => proposers.RouteAsync(operation, cancellationToken),
-            { MayUseProposer: true } or WriteKey { KeepsExpiry: true } => orderedWrites.RouteAsync(operation, cancellationToken),
-            { IsRead: true } => local.CoordinateAsync(operation, cancellationToken),
-            _ => writes.RouteAsync(operation, cancellationToken),
+            OperationRoute.QuorumRead => local.CoordinateAsync(operation, cancellationToken),
+            OperationRoute.QuorumWrite => writes.RouteAsync(operation, cancellationToken),
+            OperationRoute.Proposer or OperationRoute.OrderedWrite => proposers.RouteAsync(operation, cancellationToken),
+            _ => orderedWrites.RouteAsync(operation, cancellationToken),
         };
     }
 

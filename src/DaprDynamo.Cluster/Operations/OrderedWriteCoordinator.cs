@@ -10,7 +10,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
-/// Executes a <see cref="KeyOperation.IsOrderedWrite">delete or renewal</see> with this node's proposer, and gives it the result of a
+/// Executes a <see cref="OperationRoute.OrderedWrite">delete or renewal</see> with this node's proposer, and gives it the result of a
 /// quorum write. Paxos reads and writes a majority, so a larger quorum takes further steps:
 /// <list type="number">
 /// <item>If R exceeds a majority, a quorum read adds the writes that only the other replicas have to the local record.</item>

@@ -42,7 +42,7 @@ internal sealed class OrderedWriteRouter(
         using (requested.Bundler?.BeginBuffering())
         {
             operation = await probe.MarkSilentReplicasAsync(requested, selector.RankProposers(requested));
-            var isOrdered = operation.Operation.MayUseProposer && !HasOnlyWriteQuorum(operation);
+            var isOrdered = operation.Operation.Route == OperationRoute.OrderedIfHealthy && !HasOnlyWriteQuorum(operation);
             ownWrites = isOrdered ? await ReadOwnWritesAsync(operation) : VersionVector.Empty;
             ordering = isOrdered ? RouteToProposerAsync(operation, cancellationToken) : writes.RouteAsync(operation, cancellationToken);
         }
@@ -66,7 +66,7 @@ internal sealed class OrderedWriteRouter(
     private bool ReachesWriteQuorum(RunningOperation operation, bool isSloppy) =>
         CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, isSloppy, nodeId => selector.IsResponsive(operation, nodeId));
 
-    /// <returns>The causal context of this node's values; empty if there are none to load quickly, or it is the proposer.</returns>
+    /// <returns>The causal context of this node's values; empty if none load quickly, or this node is the proposer.</returns>
     private async ValueTask<VersionVector> ReadOwnWritesAsync(RunningOperation operation)
     {
         if (selector.RankProposers(operation).IndexOf(node.SelfId) <= 0 || node.Disk.IsFaulty)
@@ -96,7 +96,7 @@ internal sealed class OrderedWriteRouter(
 
     private async Task<AttemptResult> RouteToProposerAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        var ordered = operation.Operation with { IsLinearizable = true, IsOrderedWrite = true };
+        var ordered = operation.Operation with { Route = OperationRoute.OrderedWrite };
         var attempt = await proposers.RouteAsync(operation with { Operation = ordered }, cancellationToken);
         if (attempt is not OperationResult result)
         {

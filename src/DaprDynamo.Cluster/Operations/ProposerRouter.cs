@@ -40,7 +40,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         foreach (var nodeId in proposerIds)
         {
             // Skip an overdue replica. If it is frozen, the outcome would become unknown, which prevents the fallback to a quorum write.
-            if (last is not null && operation.Operation.IsOrderedWrite && coordinators.IsOverdue(nodeId))
+            if (last is not null && operation.Operation.Route == OperationRoute.OrderedWrite && coordinators.IsOverdue(nodeId))
             {
                 continue;
             }

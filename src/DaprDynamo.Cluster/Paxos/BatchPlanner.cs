@@ -117,7 +117,8 @@ internal readonly struct BatchPlanner(
     /// </summary>
     private bool MayWriteDirectly() => state is { Leadership: null, MayHaveProposalInProgress: false }
         && batch.Attempt.Local is { Register.IsUnused: true }
-        && batch.Operations.TrueForAll(static queued => queued is { Operation.Operation.IsOrderedWrite: true, WasProposed: false });
+        && batch.Operations.TrueForAll(
+            static queued => queued is { Operation.Operation.Route: OperationRoute.OrderedWrite, WasProposed: false });
 
     private NextAction PlanStep(QueuedOperation queued, TransactionStep step)
     {

@@ -67,7 +67,7 @@ internal sealed class BatchEndpoint(
         var results = await ExecuteAsync(operations, scope, context.RequestAborted);
         if (parsed.Exists(static each => each.TtlJsonPointer is not null))
         {
-            results = await ExtendExpiriesAsync(context, parsed, results, scope);
+            results = await RenewAsync(context, parsed, results, scope);
         }
 
         scope.ReleasePermit();
@@ -85,30 +85,7 @@ internal sealed class BatchEndpoint(
         List<KeyOperation> operations, AdmissionScope scope, CancellationToken cancellationToken) =>
         running.Node.Keys.ExecuteAllAsync(operations, KeyApi.MaxBatchSizeBytes, scope.Response, scope.Deadline, cancellationToken);
 
-    /// <summary>
-    /// Extends the expiry of values that store their own TTL. For each read whose <c>ttl</c> option is a JSON Pointer, this method takes
-    /// the number of seconds from that location in the value that was read, and applies it with a second batch of reads.
-    /// </summary>
-    private async Task<IReadOnlyList<OperationResult>> ExtendExpiriesAsync(
-        HttpContext context, List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, AdmissionScope scope)
-    {
-        var plans = parsed.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
-        OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
-        var pending = plans.Select(static (plan, i) => (Index: i, Read: plan.Renewal)).Where(static each => each.Read is not null).ToList();
-        if (pending.Count == 0)
-        {
-            return all;
-        }
-
-        List<KeyOperation> renewals = [.. pending.Select(static each => each.Read!)];
-        pending.ForEach(each => RequestOperations.AssignTrace(each.Read!, parsed[each.Index].TraceId, context));
-        var renewed = await ExecuteAsync(renewals, scope, context.RequestAborted);
-        for (var i = 0; i < pending.Count; i++)
-        {
-            var (index, renewal) = pending[i];
-            all[index] = await timeToLive.SelectResultAfterRenewalAsync(all[index], renewal!, renewed[i], scope.Deadline);
-        }
-
-        return all;
-    }
+    private Task<IReadOnlyList<OperationResult>> RenewAsync(
+        HttpContext context, List<ParsedOperation> parsed, IReadOnlyList<OperationResult> found, AdmissionScope scope) =>
+        timeToLive.RenewAsync(context, parsed, found, scope.Deadline, reads => ExecuteAsync(reads, scope, context.RequestAborted));
 }

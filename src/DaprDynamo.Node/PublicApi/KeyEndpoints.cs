@@ -75,21 +75,20 @@ internal sealed class KeyEndpoints(
         }
 
         var result = await running.Node.Keys.ExecuteAsync(parsed.Operation, scope.Response, scope.Deadline, context.RequestAborted);
-        (result, var renewal) = timeToLive.PlanRenewal(parsed, result);
-        if (renewal is not null)
-        {
-            var renewed = await running.Node.Keys.ExecuteAsync(renewal, scope.Response, scope.Deadline, context.RequestAborted);
-            result = await timeToLive.SelectResultAfterRenewalAsync(result, renewal, renewed, scope.Deadline);
-        }
-
+        result = parsed.TtlJsonPointer is null ? result : (await RenewAsync(context, parsed, result, scope))[0];
         result = poll?.WithoutValuesIfUnchanged(result) ?? result;
         scope.Response.Resize(ReservedSizeBytesOf(parsed, result));
         scope.Complete([ExecutedOperation.Of(parsed.Operation, result)]);
         await (poll is null ? writer.WriteAsync(context, parsed, result) : FinishLongPollAsync(context, parsed, poll, result, scope));
     }
 
+    private Task<IReadOnlyList<OperationResult>> RenewAsync(
+        HttpContext context, ParsedOperation parsed, OperationResult found, AdmissionScope scope) =>
+        timeToLive.RenewAsync(context, [parsed], [found], scope.Deadline, async reads =>
+            [await running.Node.Keys.ExecuteAsync(reads[0], scope.Response, scope.Deadline, context.RequestAborted)]);
+
     /// <summary>
-    /// Repeats the read of a long poll until the key changes or the wait is over. After a change it waits for memory with the
+    /// Repeats the read of a long poll until the key changes or the wait is over. After a change, the poll waits for memory with the
     /// result already loaded: all polls of a key share that result, and reading again could miss the change.
     /// </summary>
     private async Task FinishLongPollAsync(

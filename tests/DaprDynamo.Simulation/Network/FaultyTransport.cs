@@ -40,7 +40,7 @@ internal sealed class FaultyTransport(
             return await bundle.HandleEachAsync(part => SendAsync(target, part, deadline, cancellationToken));
         }
 
-        if (request is CoordinateOperation { Operation.IsOrderedWrite: true } forward && IsLeftUnordered(forward.Operation))
+        if (request is CoordinateOperation { Operation.Route: OperationRoute.OrderedWrite } forward && IsLeftUnordered(forward.Operation))
         {
             return await SendAsQuorumWriteAsync(forward, proposerId: target.NodeId, deadline, cancellationToken);
         }
@@ -128,7 +128,7 @@ internal sealed class FaultyTransport(
             return response;
         }
 
-        var write = forward.Operation with { IsLinearizable = false, IsOrderedWrite = false };
+        var write = forward.Operation with { IsLinearizable = false };
         return await transport.SendAsync(
             replica, forward with { Operation = write, ReceiverClockReading = pong.Clock }, deadline, cancellationToken);
     }

@@ -16,7 +16,8 @@ internal sealed class DeletesAndRenewalsAreOrdered(IReadOnlyList<TransactionEntr
     internal const string UndoneRenewal = "a renewal was undone";
 
     internal static bool IsJudged(TransactionEntry entry) =>
-        entry is { QuorumOperation.MayUseProposer: true, Result.Outcome: { } outcome } && (outcome.IsOrdered || entry.HadHealthyMajority);
+        entry is { QuorumOperation.Route: OperationRoute.OrderedIfHealthy, Result.Outcome: { } outcome }
+        && (outcome.IsOrdered || entry.HadHealthyMajority);
 
     internal IEnumerable<string> Check() => Session.Keys.SelectMany(key => CheckKey(key).Select(violation => $"{violation} Key: '{key}'."));
 

@@ -217,7 +217,7 @@ internal sealed class MessageGenerator(ulong seed)
         }),
         new DirectWriteRequest(Key(), Record(), Echo()),
         new CoordinateOperation(
-            WriteKey.Linearizable(Key(), Quorum(), null, Condition.AnyValue) with { IsOrderedWrite = true }, Id(), Echo()),
+            WriteKey.Linearizable(Key(), Quorum(), null, Condition.AnyValue) with { Route = OperationRoute.OrderedWrite }, Id(), Echo()),
         new ClaimMember(Word(), NodeId(), Process(), Number(), Flag()),
         new ClaimChecked(Maybe(Process())),
         new PeerFailure(PeerFailureKind.StaleView, Word()) { NeedsClaim = Flag(), IsFromDuplicate = Flag() },

@@ -16,7 +16,7 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 internal sealed record ParsedOperation(KeyOperation Operation, Preconditions Conditions)
 {
     /// <summary>
-    /// The location of the TTL, in seconds, inside the stored values (see <see cref="TimeToLive.PlanRenewal"/>); null unless <c>ttl</c> is
+    /// The location of the TTL, in seconds, inside the stored values (see <see cref="TimeToLive.RenewAsync"/>); null unless <c>ttl</c> is
     /// a JSON Pointer.
     /// </summary>
     internal JsonPointer? TtlJsonPointer { get; init; }

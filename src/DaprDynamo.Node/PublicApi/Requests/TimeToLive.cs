@@ -8,6 +8,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -72,16 +73,51 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeP
         var text => ComputeExpiry(PatchApi.InitialTimeToLiveParameter, text, allowsAbsolute: true),
     };
 
+    /// <summary>Follows the reads whose <c>ttl</c> is a JSON Pointer with second reads, which extend their keys' expiries.</summary>
+    /// <param name="found">The results of the operations.</param>
+    /// <param name="execute">Executes the second reads.</param>
+    /// <returns>The results for the client.</returns>
+    internal async Task<IReadOnlyList<OperationResult>> RenewAsync(
+        HttpContext context, IReadOnlyList<ParsedOperation> parsed, IReadOnlyList<OperationResult> found, Deadline deadline,
+        Func<List<KeyOperation>, Task<IReadOnlyList<OperationResult>>> execute)
+    {
+        var results = new OperationResult[parsed.Count];
+        List<(int Index, ReadKey Read)> renewals = [];
+        for (var i = 0; i < results.Length; i++)
+        {
+            (results[i], var renewal) = PlanRenewal(parsed[i], found[i]);
+            if (renewal is not null)
+            {
+                RequestOperations.AssignTrace(renewal, parsed[i].TraceId, context);
+                renewals.Add((i, renewal));
+            }
+        }
+
+        var renewed = renewals.Count == 0 ? [] : await execute([.. renewals.Select(static renewal => renewal.Read)]);
+        foreach (var ((index, read), result) in renewals.Zip(renewed))
+        {
+            results[index] = await SelectResultAfterRenewalAsync(results[index], read, result, deadline);
+        }
+
+        return results;
+    }
+
     /// <summary>
-    /// Decides whether a read must be followed by a second read that extends the key's expiry. This applies if the <c>ttl</c> option is a
-    /// JSON Pointer to a number of seconds inside the value. If the key has several values, the longest valid TTL among them applies to
-    /// all.
+    /// Returns the expiry time, in milliseconds, for a TTL that starts now. It is rounded up, so that reads in quick succession compute the
+    /// same expiry (see <see cref="ExpiryRoundingStepsPerTtl"/>).
     /// </summary>
-    /// <param name="parsed">The read.</param>
-    /// <param name="found">Its result.</param>
-    /// <returns><c>Result</c> is the read's result, or an error if this node does not know the cluster time. <c>Renewal</c> is the second
-    /// read, or null if the expiry is to remain unchanged.</returns>
-    internal (OperationResult Result, ReadKey? Renewal) PlanRenewal(ParsedOperation parsed, OperationResult found)
+    internal static long RoundedExpiry(long nowMs, long seconds)
+    {
+        var stepMs = Math.Max(1000, seconds * 1000 / ExpiryRoundingStepsPerTtl);
+        return (nowMs + (seconds * 1000) + stepMs - 1) / stepMs * stepMs;
+    }
+
+    internal static bool IsWellFormedForWrite(string text) =>
+        text == KeyApi.KeepEnd || TryParseDuration(text, out _) || ExpiryTime.ParseMs(text) is not null;
+
+    /// <summary>Computes the new expiry from the seconds at the pointer. Among several values, the longest valid TTL applies.</summary>
+    /// <returns>The read's result, or an error if the cluster time is unknown; and the second read, or null if none is needed.</returns>
+    private (OperationResult Result, ReadKey? Renewal) PlanRenewal(ParsedOperation parsed, OperationResult found)
     {
         if (parsed.TtlJsonPointer is not { } pointer || found.Status != OperationStatus.Found || found.Versions.EarliestExpiresAtMs == 0)
         {
@@ -94,8 +130,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeP
             return (found, null);
         }
 
-        // Reject the read if this node does not know the cluster time, because it then cannot compute the extended expiry that the client
-        // asked for. The read itself has succeeded, but a 200 would wrongly tell the client that the expiry was extended.
+        // Without the cluster time there is no new expiry, and a 200 would wrongly tell the client that the expiry was extended.
         if (running.Node.ClusterTimeMs is not { } nowMs)
         {
             return (OperationResult.ClusterTimeUnknown(found.Coordinator), null);
@@ -108,11 +143,10 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeP
     }
 
     /// <summary>
-    /// Chooses which result to report when a read was followed by a second read that renews the key's TTL (see <see cref="PlanRenewal"/>).
-    /// Normally it is the renewal's result. If the renewal failed, it is the first read's result, unless the request has If-Match: such a
-    /// client relies on the renewal, and must learn of the failure. So must one whose renewal its own limits have stopped.
+    /// Returns the renewal's result or, if the renewal has failed, that of the first read. A client that has sent If-Match relies on the
+    /// renewal, and must learn of its failure. So must a client whose own limits have stopped the renewal.
     /// </summary>
-    internal async ValueTask<OperationResult> SelectResultAfterRenewalAsync(
+    private async ValueTask<OperationResult> SelectResultAfterRenewalAsync(
         OperationResult found, ReadKey renewal, OperationResult renewed, Deadline deadline)
     {
         var isToBeRepeated = renewed is { Status: OperationStatus.StillQueued } or { IsTooLate: true };
@@ -136,19 +170,6 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeP
         await Task.Delay(untilTooLate, time, CancellationToken.None);
         return found;
     }
-
-    /// <summary>
-    /// Returns the expiry time, in milliseconds, for a TTL that starts now. It is rounded up, so that reads in quick succession compute the
-    /// same expiry (see <see cref="ExpiryRoundingStepsPerTtl"/>).
-    /// </summary>
-    internal static long RoundedExpiry(long nowMs, long seconds)
-    {
-        var stepMs = Math.Max(1000, seconds * 1000 / ExpiryRoundingStepsPerTtl);
-        return (nowMs + (seconds * 1000) + stepMs - 1) / stepMs * stepMs;
-    }
-
-    internal static bool IsWellFormedForWrite(string text) =>
-        text == KeyApi.KeepEnd || TryParseDuration(text, out _) || ExpiryTime.ParseMs(text) is not null;
 
     private (long ExpiresAtMs, Problem? Problem) ComputeExpiry(string name, string text, bool allowsAbsolute)
     {
