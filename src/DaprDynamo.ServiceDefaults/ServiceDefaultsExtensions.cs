@@ -2,7 +2,6 @@ using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
-using DaprDynamo.ServiceDefaults.Refusals;
 using DaprDynamo.ServiceDefaults.Telemetry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -51,17 +50,10 @@ public static class ServiceDefaultsExtensions
         builder.Services.AddHostedService(provider => new IgnoredTelemetryWarning(
             invalidVariables, builder.Configuration, provider.GetRequiredService<ILogger<IgnoredTelemetryWarning>>()));
         builder.Services.AddReadinessChecks();
-        builder.Services.AddSingleton<KestrelBadRequestHandler>();
         builder.WebHost.ConfigureKestrel(static kestrel =>
         {
             kestrel.Limits.MinRequestBodyDataRate = new MinDataRate(MinBodyBytesPerSecond, BodyGracePeriod);
-            kestrel.ConfigureEndpointDefaults(static listen =>
-            {
-                ConnectionLimit.AddTo(listen);
-                // Resolving the singleton subscribes it to Kestrel's diagnostic events.
-                listen.ApplicationServices.GetRequiredService<KestrelBadRequestHandler>();
-                listen.Use(static next => connection => KestrelBadRequestHandler.ConnectAsync(connection, next));
-            });
+            kestrel.ConfigureEndpointDefaults(static listen => ConnectionLimit.AddTo(listen));
         });
         return builder;
     }

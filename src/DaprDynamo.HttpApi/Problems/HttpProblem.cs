@@ -1,9 +1,11 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Refusals;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace DaprDynamo.HttpApi.Problems;
 
@@ -126,7 +128,18 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
             Activity.Current?.SetCustomProperty(nameof(HttpProblem), this with { WriteExtraJsonProperties = null });
         }
 
-        var traceId = Activity.Current?.TraceId.ToHexString() ?? requestId;
-        return ProblemJson.Serialize(Type, Status, Detail, traceId, UnresponsiveIds is null ? WriteExtraJsonProperties : WriteExtensions);
+        // Relaxed escaping keeps messages readable. It is safe, because the body is never embedded in HTML.
+        var body = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(body, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        writer.WriteStartObject();
+        writer.WriteString("type", Type);
+        writer.WriteString("title", ReasonPhrases.GetReasonPhrase(Status));
+        writer.WriteNumber("status", Status);
+        writer.WriteString("detail", Detail);
+        writer.WriteString("traceId", Activity.Current?.TraceId.ToHexString() ?? requestId);
+        WriteExtensions(writer);
+        writer.WriteEndObject();
+        writer.Flush();
+        return body.WrittenMemory;
     }
 }

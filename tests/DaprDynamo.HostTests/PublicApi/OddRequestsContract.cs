@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.HostTests.PublicApi.OddRequests;
+using DaprDynamo.ServiceDefaults;
 using DaprDynamo.TestKit.Wire;
 using Xunit;
 using Xunit.Abstractions;
@@ -39,7 +40,12 @@ public abstract class OddRequestsContract(IApiUnderTest target, ITestOutputHelpe
         var description = $"{name} -> {Encoding.Latin1.GetString(reply.Head.Span)}{bodyStart}";
         Assert.True(row.AllowedStatuses.Contains(reply.Status), $"Expected {string.Join(" or ", row.AllowedStatuses)}: {description}");
         ApiAssertions.ShouldHaveNoStackTrace(reply.Text);
-        if (reply.Status >= 400 && !row.IsHead)
+        if (reply.Header(CorrelationId.HeaderName) is null)
+        {
+            // Kestrel has rejected the request before any middleware ran, and sends only a status.
+            Assert.True(reply is { Status: >= 400, Body.IsEmpty: true }, description);
+        }
+        else if (reply.Status >= 400 && !row.IsHead)
         {
             ShouldBeProblem(reply, description);
         }

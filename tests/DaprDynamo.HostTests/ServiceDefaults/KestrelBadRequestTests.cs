@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.AspNetCore.Builder;
 using Xunit;
@@ -14,7 +13,7 @@ public sealed class KestrelBadRequestTests
     [InlineData("GET /key HTTP/1.1\r\n\r\n", 400)]
     [InlineData("GET /key HTTP/7.1\r\nHost: here\r\n\r\n", 505)]
     [InlineData("nonsense\r\n\r\n", 400)]
-    public async Task Request_rejected_by_Kestrel_gets_problem_details(string request, int status)
+    public async Task Request_rejected_by_Kestrel_gets_its_status_and_ends_the_connection(string request, int status)
     {
         await using var host = await TestHost.StartAsync(app => app.MapGet("/{**path}", () => "served"));
         using var connection = await WireConnection.OpenAsync(host.Client.BaseAddress!, CancellationToken.None);
@@ -27,10 +26,6 @@ public sealed class KestrelBadRequestTests
         var reply = await connection.ReadAsync(isHeadRequest: false, CancellationToken.None);
 
         Assert.Equal(status, reply.Status);
-        Assert.Equal("application/problem+json", reply.Header("Content-Type"));
-        using var problem = JsonDocument.Parse(reply.Body);
-        Assert.Equal(status, problem.RootElement.GetProperty("status").GetInt32());
-        Assert.NotEmpty(problem.RootElement.GetProperty("detail").GetString()!);
         Assert.False(connection.IsReusable);
     }
 

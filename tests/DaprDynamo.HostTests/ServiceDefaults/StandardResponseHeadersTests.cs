@@ -1,5 +1,4 @@
 using DaprDynamo.TestKit.InProcess;
-using DaprDynamo.TestKit.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Xunit;
@@ -38,10 +37,5 @@ public sealed class StandardResponseHeadersTests
             using var response = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
             Assert.Equal((path, true), (path, response.Headers.CacheControl?.NoStore));
         }
-
-        // Also check a response that Kestrel generates itself: it rejects this path before any middleware runs.
-        using var connection = await WireConnection.OpenAsync(node.Address, CancellationToken.None);
-        await connection.SendAsync("GET /v1/a%00 HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray(), CancellationToken.None);
-        Assert.Equal("no-store", (await connection.ReadAsync(isHeadRequest: false, CancellationToken.None)).Header("Cache-Control"));
     }
 }

@@ -42,7 +42,7 @@ public partial class LayerTests
         ["DaprDynamo.Backup"] =
             ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Chains", "Formats", "Archives", "Following"],
         ["DaprDynamo.DaprState"] = ["Keys", "Packing", "Events", "Values", "Workflows", "Reading", "Restoring", "Purging"],
-        ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
+        ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard"],
         ["DaprDynamo.HttpApi"] = ["Health", "Provisioning", "Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
