@@ -11,8 +11,8 @@ namespace DaprDynamo.Core.Versioning;
 /// siblings, and a CRC-32C of all preceding bytes (4 bytes, little endian). Each sibling has its dot, the hash of its writer's causal
 /// context, and its length-prefixed value. Numbers are varints.
 /// <para>
-/// If any value has an expiry or a content type, a newer format stores both before each value. If any value has been dropped, a still newer
-/// one adds a flag. Earlier releases cannot read these formats, so they must not be written until all members support them.
+/// If any value has an expiry, a newer format stores the expiry and an unused, length-prefixed field before each value. If any value has
+/// been dropped, a still newer one adds a flag.
 /// </para>
 /// <para>
 /// The checksum is computed once and travels with the record. It is verified on every read from disk. Between nodes, the checksum of the
@@ -22,10 +22,7 @@ namespace DaprDynamo.Core.Versioning;
 public static class RecordCodec
 {
     private const byte FormatWithoutExpiry = 2;
-
-    // The number of the record format that stores an expiry and a content type before each value.
-    private const byte FormatWithExpiryAndContentType = 3;
-
+    private const byte FormatWithExpiry = 3;
     private const byte FormatWithDroppedValues = 4;
 
     // The oldest record format, which is read but no longer written. It encodes the causal context differently, and its siblings lack the
@@ -82,13 +79,12 @@ public static class RecordCodec
             {
                 var dot = VersionVectorCodec.ReadDot(body.Span, ref offset);
                 var readHash = format == OldestFormat ? 0 : checked((uint)Varint.Read(body.Span, ref offset));
-                var expiresAtMs = format >= FormatWithExpiryAndContentType ? checked((long)Varint.Read(body.Span, ref offset)) : 0;
-                var contentType = format >= FormatWithExpiryAndContentType ? ReadBytes(body, ref offset) : default;
+                var expiresAtMs = format >= FormatWithExpiry ? checked((long)Varint.Read(body.Span, ref offset)) : 0;
+                _ = format >= FormatWithExpiry ? ReadBytes(body, ref offset) : default;
                 var droppedFlag = format >= FormatWithDroppedValues ? Varint.Read(body.Span, ref offset) : 0;
                 siblings.Add(new Sibling(dot, ReadBytes(body, ref offset), readHash)
                 {
                     ExpiresAtMs = expiresAtMs,
-                    ContentType = contentType.IsEmpty ? null : Encoding.UTF8.GetString(contentType.Span),
                     IsValueDropped = droppedFlag != 0,
                 });
             }
@@ -118,12 +114,12 @@ public static class RecordCodec
 
     private static byte OldestFormatFor(ImmutableArray<Sibling> siblings)
     {
-        if (!siblings.Any(static sibling => sibling.ExpiresAtMs != 0 || sibling.ContentType is not null))
+        if (!siblings.Any(static sibling => sibling.ExpiresAtMs != 0))
         {
             return FormatWithoutExpiry;
         }
 
-        return siblings.Any(static sibling => sibling.IsValueDropped) ? FormatWithDroppedValues : FormatWithExpiryAndContentType;
+        return siblings.Any(static sibling => sibling.IsValueDropped) ? FormatWithDroppedValues : FormatWithExpiry;
     }
 
     // Encodes the record into a new array. It also replaces the record's values with slices of that array, so that the buffers of the
@@ -142,12 +138,10 @@ public static class RecordCodec
         {
             VersionVectorCodec.Write(metadata, siblings[i].Dot);
             Varint.Write(metadata, siblings[i].ContextHash);
-            if (format >= FormatWithExpiryAndContentType)
+            if (format >= FormatWithExpiry)
             {
                 Varint.Write(metadata, (ulong)siblings[i].ExpiresAtMs);
-                var contentType = Encoding.UTF8.GetBytes(siblings[i].ContentType ?? "");
-                Varint.Write(metadata, (ulong)contentType.Length);
-                metadata.Write(contentType);
+                Varint.Write(metadata, 0);
             }
 
             if (format >= FormatWithDroppedValues)

@@ -2,7 +2,7 @@ namespace DaprDynamo.Core.Versioning;
 
 /// <summary>One of a key's concurrent values, with the unique ID (dot) of the write that stored it.</summary>
 /// <param name="Dot">The unique ID of the write.</param>
-/// <param name="Value">The value: UTF-8 JSON, unless <see cref="ContentType"/> is set. The bytes must never be modified.</param>
+/// <param name="Value">The value, as UTF-8 JSON. The bytes must never be modified.</param>
 /// <param name="ContextHash">A hash of the causal context that the writer sent, used to detect retries; 0 if unknown.</param>
 public readonly record struct Sibling(Dot Dot, ReadOnlyMemory<byte> Value, uint ContextHash = 0)
 {
@@ -10,9 +10,6 @@ public readonly record struct Sibling(Dot Dot, ReadOnlyMemory<byte> Value, uint 
     /// The value's expiry, in Unix milliseconds; 0 for none. An expiry can only be extended, so the later one wins when replicas merge.
     /// </summary>
     public long ExpiresAtMs { get; init; }
-
-    /// <summary>The media type of the value; null for JSON text.</summary>
-    public string? ContentType { get; init; }
 
     /// <summary>
     /// Whether a replica has discarded the bytes of this expired value. The dot and the expiry remain, so that digests still agree and a

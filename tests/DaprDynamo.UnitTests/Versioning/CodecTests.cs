@@ -20,21 +20,31 @@ public class CodecTests
             return read.Equals(record)
                 && read.ExpiresAtMs == record.ExpiresAtMs
                 && read.Siblings.Zip(record.Siblings).All(pair => pair.First.Value.Span.SequenceEqual(pair.Second.Value.Span)
-                    && (pair.First.ExpiresAtMs, pair.First.ContentType) == (pair.Second.ExpiresAtMs, pair.Second.ContentType));
+                    && pair.First.ExpiresAtMs == pair.Second.ExpiresAtMs);
         }).CheckSeeded();
 
     [Theory]
-    [InlineData(0, null, "02010161010101030101610101040501" + "37")]
-    [InlineData(300, null, "030101610101010301016101010405" + "AC02" + "00" + "0137")]
-    [InlineData(0, "a/b", "030101610101010301016101010405" + "00" + "03612F62" + "0137")]
-    public void Record_uses_the_old_format_unless_it_has_an_expiry_or_content_type(long expiresAtMs, string? contentType, string body)
+    [InlineData(0, "02010161010101030101610101040501" + "37")]
+    [InlineData(300, "030101610101010301016101010405" + "AC02" + "00" + "0137")]
+    public void Record_uses_the_old_format_unless_it_has_an_expiry(long expiresAtMs, string body)
     {
         var dot = new Dot(new Actor("a", 1, 1), 4);
         var record = DottedVersionVectorSet.FromParts(
             VersionVector.Of(dot),
-            [new Sibling(dot, "7"u8.ToArray(), ContextHash: 5) { ExpiresAtMs = expiresAtMs, ContentType = contentType }]);
+            [new Sibling(dot, "7"u8.ToArray(), ContextHash: 5) { ExpiresAtMs = expiresAtMs }]);
 
         Assert.Equal(body, Convert.ToHexString(RecordCodec.Encode(record).Span[..^sizeof(uint)]));
+    }
+
+    [Fact]
+    public void Record_with_a_content_type_keeps_its_value_and_its_bytes()
+    {
+        var bytes = Convert.FromHexString("030101610101010301016101010405" + "00" + "03612F62" + "0137" + "00000000");
+
+        var record = RecordCodec.Decode(bytes, skipChecksum: true);
+
+        Assert.Equal("7"u8.ToArray(), Assert.Single(record.Siblings).Value.ToArray());
+        Assert.Equal(bytes, RecordCodec.Encode(record).ToArray());
     }
 
     [Fact]
@@ -179,7 +189,6 @@ public class CodecTests
         from kept in Gen.ListOf(Gen.Choose(0, 1), context.Ranges.Length)
         from values in Gen.ListOf(ArbMap.Default.GeneratorFor<byte[]>(), context.Ranges.Length)
         from expiriesMs in Gen.ListOf(Gen.Elements(0L, 0L, 300L, long.MaxValue), context.Ranges.Length)
-        from contentType in Gen.Elements(null, null, "application/octet-stream")
         select DottedVersionVectorSet.FromParts(
             context,
             [
@@ -187,7 +196,6 @@ public class CodecTests
                     new Sibling(new Dot(range.Actor, range.Last), values[i], (uint)i)
                     {
                         ExpiresAtMs = expiriesMs[i],
-                        ContentType = contentType,
                     }),
             ])).ToArbitrary();
 }
