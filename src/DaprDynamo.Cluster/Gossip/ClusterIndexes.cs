@@ -112,8 +112,7 @@ public sealed class ClusterIndexes
     /// <returns>The indexes that each peer has built.</returns>
     private async Task<Dictionary<string, ImmutableArray<IndexDefinition>>> SyncWithAllAsync(CancellationToken cancellationToken)
     {
-        var peerIds = _node.Members.Current.MemberIds
-            .RemoveAll(nodeId => !_local.IsSupported || nodeId == _node.SelfId || _detector.IsSuspect(nodeId));
+        var peerIds = _local.IsSupported ? _node.Members.Current.MemberIds.Remove(_node.SelfId).RemoveAll(_detector.IsSuspect) : [];
         var built = await Task.WhenAll(peerIds.Select(nodeId => SyncAsync(nodeId, cancellationToken)));
         return peerIds.Zip(built).ToDictionary(StringComparer.Ordinal);
     }

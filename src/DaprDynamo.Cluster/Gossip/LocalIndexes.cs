@@ -61,28 +61,26 @@ internal sealed class LocalIndexes(NodeContext node, IRecordStore store, IndexCa
     {
         while (true)
         {
-            var isInUse = !_catalog.Changes.IsEmpty;
-            if (isInUse && IsSupported)
-            {
-                _lastStep = await RunStepAsync(stopping);
-            }
-
+            var catalog = _catalog;
+            var step = !catalog.Changes.IsEmpty && IsSupported ? await RunStepAsync(catalog, stopping) : null;
+            _lastStep = step ?? _lastStep;
             loop.CompletePass();
-            var pause = _lastStep.HasChanged ? StepInterval : CheckInterval;
-            await loop.IdleAsync(_changed.WaitAsync(isInUse ? pause : Timeout.InfiniteTimeSpan, node.Time, stopping));
+            var isUnused = catalog.Changes.IsEmpty || (catalog.Indexes.IsEmpty && step is not null);
+            var pause = step is { HasChanged: true } ? StepInterval : isUnused ? Timeout.InfiniteTimeSpan : CheckInterval;
+            await loop.IdleAsync(_changed.WaitAsync(pause, node.Time, stopping));
         }
     }
 
-    private async Task<IndexingStep> RunStepAsync(CancellationToken stopping)
+    private async Task<IndexingStep?> RunStepAsync(IndexCatalog catalog, CancellationToken stopping)
     {
         try
         {
-            return await store.RunIndexingStepAsync(_catalog.Indexes, stopping);
+            return await store.RunIndexingStepAsync(catalog.Indexes, stopping);
         }
         catch (StoreException)
         {
             // The disk's health reports the fault. Filters scan until a later step succeeds.
-            return _lastStep with { HasChanged = false };
+            return null;
         }
     }
 }

@@ -10,7 +10,7 @@ public sealed class PatchCache
     /// <summary>Drops the input and the result, which may be large.</summary>
     public void Clear() => _last = null;
 
-    /// <summary>Like <see cref="Patch.ApplyTo"/>. It counts a remembered result's work again, so that each plan decides alike.</summary>
+    /// <summary>Like <see cref="Patch.ApplyTo"/>. A cached result costs the same budget, so that every plan decides alike.</summary>
     /// <param name="patch">The same patch in every call.</param>
     /// <param name="budget">The unused budget of that patch alone.</param>
     internal (PatchOutcome Outcome, ReadOnlyMemory<byte> Value) Apply(Patch patch, ReadOnlyMemory<byte> value, PatchBudget budget)

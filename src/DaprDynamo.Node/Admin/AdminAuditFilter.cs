@@ -31,7 +31,8 @@ internal sealed class AdminAuditFilter(NodeOptions options, AuditEvents audit) :
             var member = http.GetRouteValue("id") as string ?? action switch
             {
                 "leave" or "cancelLeave" or LostRecordEndpoints.AcknowledgeName => options.NodeId,
-                "addIndex" or "removeIndex" => $"{http.Request.Query["path"]} under '{http.Request.Query["prefix"]}'",
+                IndexEndpoints.AddName or IndexEndpoints.RemoveName =>
+                    $"{http.Request.Query["path"]} under '{http.Request.Query["prefix"]}'",
                 _ => "the cluster",
             };
             var isForced = bool.TryParse(http.Request.Query["force"], out var force) && force;

@@ -69,7 +69,7 @@ internal sealed class AdminEndpoints(
         return await keys.ReadAsync(new(prefixKey, afterKey) { IsReversed = reverse }, limit, cancellationToken);
     }
 
-    private static bool TryParseOptionalKey(string? text, out Key? key)
+    internal static bool TryParseOptionalKey(string? text, out Key? key)
     {
         key = null;
         return string.IsNullOrEmpty(text) || TryParse(text, out key);

@@ -1,9 +1,7 @@
-using System.Text;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Filtering;
-using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -13,14 +11,17 @@ namespace DaprDynamo.Node.Admin;
 /// <summary>The <c>/admin</c> endpoints that list, add and remove the cluster's indexes.</summary>
 internal sealed class IndexEndpoints(RunningNode running)
 {
+    internal const string AddName = "addIndex";
+    internal const string RemoveName = "removeIndex";
+
     internal void Map(IEndpointRouteBuilder admin)
     {
         admin.MapGet("/indexes", ListAsync).WithName("getIndexes").WithSummary(
             "List the indexes that make filters fast, and the members that have not built them yet");
-        admin.MapPut("/indexes", AddAsync).WithName("addIndex")
+        admin.MapPut("/indexes", AddAsync).WithName(AddName)
             .Produces<ChangeResponse>().Produces(400).Produces(409).Produces(503).Produces(507)
             .WithSummary("Add an index of 'path', such as @.site, in the values under 'prefix'. The members build it in the background");
-        admin.MapDelete("/indexes", RemoveAsync).WithName("removeIndex")
+        admin.MapDelete("/indexes", RemoveAsync).WithName(RemoveName)
             .Produces<ChangeResponse>().Produces(400).Produces(409).Produces(503).Produces(507)
             .WithSummary("Remove the index of 'path' in the values under 'prefix'");
     }
@@ -62,8 +63,7 @@ internal sealed class IndexEndpoints(RunningNode running)
             return new ProblemResult(Problem.BadRequest("'prefix' and 'path' are required. An empty prefix selects all keys."));
         }
 
-        var isKey = Key.TryFromUtf8(Encoding.UTF8.GetBytes(prefix), out var prefixKey);
-        if (!isKey && prefix.Length > 0)
+        if (!AdminEndpoints.TryParseOptionalKey(prefix, out var prefixKey))
         {
             return new ProblemResult(Problem.BadKey("'prefix' must be at most 1,024 bytes of UTF-8."));
         }

@@ -60,6 +60,19 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         return RecordRow.Read(row, column: 1, owner: "", exceptions).Record;
     }
 
+    /// <summary>Reads a record; null if the search finds none, or a corrupt one.</summary>
+    public StoredRecord? FindIntact(Key key)
+    {
+        try
+        {
+            return Find(key);
+        }
+        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads a record, or only its size if its values exceed the limit.</summary>
     /// <returns>Null if the search finds no row. As with <see cref="Find"/>, that is no proof of absence.</returns>
     /// <exception cref="CorruptKeyException">The record's large value was not found.</exception>

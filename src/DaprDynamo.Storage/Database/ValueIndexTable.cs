@@ -18,7 +18,11 @@ internal enum IndexState
 /// <summary>An index of values in the database.</summary>
 /// <param name="Id">The number that its terms refer to.</param>
 /// <param name="BuiltUpTo">The last key that the build has indexed; null before the first.</param>
-internal sealed record StoredIndex(long Id, IndexDefinition Definition, IndexState State, Key? BuiltUpTo = null);
+internal sealed record StoredIndex(long Id, IndexDefinition Definition, IndexState State, Key? BuiltUpTo = null)
+{
+    /// <summary>Selects the indexes that scans may use.</summary>
+    public static List<StoredIndex> SelectComplete(List<StoredIndex> all) => all.FindAll(static each => each.State == IndexState.Complete);
+}
 
 /// <summary>
 /// Accesses the list of the database's indexes of values through one connection. Every user reads it in its own transaction, so it always

@@ -52,8 +52,7 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
             hasChanged = true;
         }
 
-        var complete = stored.Where(static index => index.State == IndexState.Complete);
-        return new([.. complete.Select(static index => index.Definition)], hasChanged);
+        return new([.. StoredIndex.SelectComplete(stored).Select(static index => index.Definition)], hasChanged);
     }
 
     public void Dispose()
@@ -127,16 +126,7 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
         return keys;
     }
 
-    private HashSet<long> ReadTerms(StoredIndex index, Key key)
-    {
-        try
-        {
-            // A corrupt key in another row can hide the record from a search.
-            return records.Find(key) is { } record ? index.Definition.TermsOf(record.Versions) : [IndexDefinition.UnknownTerm];
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            return [IndexDefinition.UnknownTerm];
-        }
-    }
+    // A missing record has unknown terms too, because a corrupt key in another row can hide it from a search.
+    private HashSet<long> ReadTerms(StoredIndex index, Key key) =>
+        records.FindIntact(key) is { } record ? index.Definition.TermsOf(record.Versions) : [IndexDefinition.UnknownTerm];
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Memory;
 
 namespace DaprDynamo.Storage.Listing;
 
@@ -12,6 +13,8 @@ internal delegate IEnumerable<Key> TermReader(IndexDefinition index, long term, 
 /// <param name="terms">The terms of which each matching value has one.</param>
 internal sealed class IndexScan(IndexDefinition index, ImmutableArray<long> terms, int batchSize, TermReader read)
 {
+    private (ScanRange Range, List<Key> Keys)? _lastBatch;
+
     /// <summary>Is equal for scans that select the same keys from a range.</summary>
     public string Selection => FormattableString.Invariant($"{string.Join(' ', terms)} {index.Path.Text}");
 
@@ -36,25 +39,16 @@ internal sealed class IndexScan(IndexDefinition index, ImmutableArray<long> term
     }
 
     /// <summary>Enumerates the keys of a range that have any of the terms, lazily and in order.</summary>
-    public IEnumerable<Key> Enumerate(ScanRange range)
+    public IEnumerable<Key> Enumerate(ScanRange range) => SortedKeys.EnumerateInBatches(range, batchSize, ReadBatch);
+
+    private List<Key> ReadBatch(ScanRange range)
     {
-        while (true)
+        // The scan usually starts with the batch that was sampled to choose its index.
+        if (_lastBatch?.Range != range)
         {
-            var batch = ReadBatch(range);
-            foreach (var key in batch)
-            {
-                yield return key;
-            }
-
-            if (batch.Count < batchSize)
-            {
-                yield break;
-            }
-
-            range = range.ContinueAfter(batch[^1]);
+            _lastBatch = (range, [.. terms.SelectMany(term => read(index, term, range)).Distinct().Order(range).Take(batchSize)]);
         }
-    }
 
-    private List<Key> ReadBatch(ScanRange range) =>
-        [.. terms.SelectMany(term => read(index, term, range)).Distinct().Order(range).Take(batchSize)];
+        return _lastBatch.Value.Keys;
+    }
 }

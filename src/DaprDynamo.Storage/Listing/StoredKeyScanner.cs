@@ -80,8 +80,7 @@ internal sealed class StoredKeyScanner(
 
         // Hold one snapshot, or the index could be removed during the scan.
         using var snapshot = session.Snapshot.Hold();
-        var ids = session.ValueIndexes.ReadAll()
-            .Where(static index => index.State == IndexState.Complete)
+        var ids = StoredIndex.SelectComplete(session.ValueIndexes.ReadAll())
             .ToDictionary(static index => index.Definition, static index => index.Id);
         if (IndexScan.Choose(query, ids.Keys, ReadTerm) is not { } scan)
         {

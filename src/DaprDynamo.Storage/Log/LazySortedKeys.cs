@@ -28,24 +28,7 @@ internal sealed class LazySortedKeys
     /// <summary>
     /// Enumerates the keys of a range lazily. A key that is added or removed during the enumeration may or may not be returned.
     /// </summary>
-    public IEnumerable<Key> Enumerate(ScanRange range)
-    {
-        while (true)
-        {
-            var batch = ReadBatch(range);
-            foreach (var key in batch)
-            {
-                yield return key;
-            }
-
-            if (batch.Count < KeysPerBatch)
-            {
-                yield break;
-            }
-
-            range = range.ContinueAfter(batch[^1]);
-        }
-    }
+    public IEnumerable<Key> Enumerate(ScanRange range) => SortedKeys.EnumerateInBatches(range, KeysPerBatch, ReadBatch);
 
     private List<Key> ReadBatch(ScanRange range)
     {

@@ -10,19 +10,8 @@ namespace DaprDynamo.Storage.Log;
 /// </summary>
 internal sealed class LazyTerms
 {
-    private readonly Lock _writtenLock = new();
     private readonly Lock _indexesLock = new();
-    private readonly List<Key> _written = [];
     private readonly Dictionary<IndexDefinition, (TermSet Terms, int IndexedCount)> _indexes = [];
-
-    /// <summary>Records that a key has a new value.</summary>
-    public void OnWritten(Key key)
-    {
-        lock (_writtenLock)
-        {
-            _written.Add(key);
-        }
-    }
 
     /// <summary>Returns the first keys of a range that have, or have had, a term.</summary>
     /// <param name="table">The memtable, which holds the values.</param>
@@ -31,7 +20,7 @@ internal sealed class LazyTerms
         lock (_indexesLock)
         {
             var (terms, indexedCount) = _indexes.TryGetValue(index, out var known) ? known : (new(index), 0);
-            var written = CopyWrittenAfter(indexedCount);
+            var written = table.CopyWrittenKeys(skippedCount: indexedCount);
             foreach (var key in written.Where(index.Covers).Distinct())
             {
                 terms.Set(key, table.Find(key).Record?.Versions, isMember: true);
@@ -39,14 +28,6 @@ internal sealed class LazyTerms
 
             _indexes[index] = (terms, indexedCount + written.Count);
             return terms.Read(term, range, limit);
-        }
-    }
-
-    private List<Key> CopyWrittenAfter(int count)
-    {
-        lock (_writtenLock)
-        {
-            return _written[count..];
         }
     }
 }

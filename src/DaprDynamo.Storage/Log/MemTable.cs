@@ -20,6 +20,7 @@ internal sealed class MemTable(PartitionSpace space)
     private readonly ReceiptIndex _receipts = new();
     private readonly LazySortedKeys _liveKeys = new();
     private readonly LazyTerms _terms = new();
+    private readonly List<Key> _writtenKeys = [];
 
     /// <summary>The record counts of the whole store after the latest commit in this memtable; null if the memtable is empty.</summary>
     public RecordCounts? StoreRecordCounts { get; private set; }
@@ -41,7 +42,7 @@ internal sealed class MemTable(PartitionSpace space)
 
                 if (changed.HasValue)
                 {
-                    _terms.OnWritten(key);
+                    _writtenKeys.Add(key);
                 }
 
                 state = changed.OverlayOn(state);
@@ -66,6 +67,15 @@ internal sealed class MemTable(PartitionSpace space)
     /// <summary>Returns the first keys of a range that have, or have had, a term in this memtable.</summary>
     public List<Key> ReadKeysWithTerm(IndexDefinition index, long term, ScanRange range, int limit) =>
         _terms.Read(this, index, term, range, limit);
+
+    /// <summary>Returns the keys that have received a value, once for each write and in the order of the writes.</summary>
+    public List<Key> CopyWrittenKeys(int skippedCount)
+    {
+        lock (_lock)
+        {
+            return _writtenKeys[skippedCount..];
+        }
+    }
 
     /// <summary>
     /// Copies this memtable's entries for a partition into <paramref name="keys"/>, where they override older entries. Copies only keys

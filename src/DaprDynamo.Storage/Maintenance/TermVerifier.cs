@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
@@ -15,11 +14,11 @@ internal static class TermVerifier
     /// <exception cref="InvalidDataException">An index is corrupt, or lacks a term.</exception>
     public static void Verify(ReadSession session, IEnumerable<Key> keys)
     {
-        foreach (var index in session.ValueIndexes.ReadAll().Where(static index => index.State == IndexState.Complete))
+        foreach (var index in StoredIndex.SelectComplete(session.ValueIndexes.ReadAll()))
         {
             foreach (var key in keys.Where(index.Definition.Covers))
             {
-                var isFound = index.Definition.TermsOf(FindIntact(session, key)?.Versions).All(term => Has(index, term, key));
+                var isFound = index.Definition.TermsOf(session.Records.FindIntact(key)?.Versions).All(term => Has(index, term, key));
                 if (!isFound && !Has(index, IndexDefinition.UnknownTerm, key))
                 {
                     throw new InvalidDataException($"An index of values lacks the key with the hash {key.HashText}.");
@@ -28,17 +27,5 @@ internal static class TermVerifier
         }
 
         bool Has(StoredIndex index, long term, Key key) => session.Terms.Read(index.Id, term, new(key), limit: 1).Contains(key);
-    }
-
-    private static StoredRecord? FindIntact(ReadSession session, Key key)
-    {
-        try
-        {
-            return session.Records.Find(key);
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            return null;
-        }
     }
 }

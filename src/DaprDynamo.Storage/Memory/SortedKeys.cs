@@ -9,6 +9,26 @@ internal sealed class SortedKeys
 
     public bool IsEmpty => _keys.Count == 0;
 
+    /// <summary>Enumerates a range lazily, given a function that returns the first keys of any range, in order.</summary>
+    public static IEnumerable<Key> EnumerateInBatches(ScanRange range, int batchSize, Func<ScanRange, List<Key>> readBatch)
+    {
+        while (true)
+        {
+            var batch = readBatch(range);
+            foreach (var key in batch)
+            {
+                yield return key;
+            }
+
+            if (batch.Count < batchSize)
+            {
+                yield break;
+            }
+
+            range = range.ContinueAfter(batch[^1]);
+        }
+    }
+
     /// <summary>Adds or removes a key.</summary>
     public void Set(Key key, bool isMember) => _ = isMember ? _keys.Add(key) : _keys.Remove(key);
 
