@@ -23,18 +23,20 @@ public sealed class KeyService
     private readonly BatchExecutor _batchExecutor;
     private readonly TransactionCoordinator _transactions;
     private readonly ClusterScan _scan;
+    private readonly FilterTurns _filterTurns;
     private readonly HintCounter _hints;
     private readonly UnresponsiveReplicas _unresponsive;
 
     internal KeyService(
         MemberTable members, OperationRouter router, BatchExecutor batches, TransactionCoordinator transactions, ClusterScan scan,
-        HintCounter hints, UnresponsiveReplicas unresponsive)
+        FilterTurns filterTurns, HintCounter hints, UnresponsiveReplicas unresponsive)
     {
         _members = members;
         _router = router;
         _batchExecutor = batches;
         _transactions = transactions;
         _scan = scan;
+        _filterTurns = filterTurns;
         _hints = hints;
         _unresponsive = unresponsive;
     }
@@ -146,6 +148,10 @@ public sealed class KeyService
         var results = await ExecuteAllAsync(reads, maxSizeBytes, deadline, cancellationToken);
         return [.. keys.Zip(results, (key, read) => ClusterScan.Confirm(view, key, consistency, read))];
     }
+
+    /// <inheritdoc cref="FilterTurns.ApplyAsync"/>
+    public Task<List<OperationResult>> ApplyFilterAsync(IReadOnlyList<OperationResult> reads, ValueFilter filter, Deadline deadline) =>
+        _filterTurns.ApplyAsync(reads, filter, deadline);
 
     /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>

@@ -104,10 +104,11 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
         var transactions = new TransactionCoordinator(
             node, router, steps, peers.Detector, unresponsive, _background, forProposals, ports.Observer);
-        var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity);
-        var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
+        var turns = new FilterTurns(node.Time);
+        var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity, turns);
+        var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), turns, router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
-        Keys = new KeyService(node.Members, router, batches, transactions, scan, hintCounter, unresponsive);
+        Keys = new KeyService(node.Members, router, batches, transactions, scan, turns, hintCounter, unresponsive);
         Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         _transport = transport;

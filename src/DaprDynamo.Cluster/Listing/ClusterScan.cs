@@ -16,7 +16,8 @@ internal delegate Task<OperationResult> KeyOperationExecutor(
 /// partition, and keys on which they disagree are resolved by a quorum read. Pages are independent: each contains every key of its range
 /// that a read would have found throughout the request, even if members join or leave between pages.
 /// </summary>
-internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, KeyCoverage coverage, KeyOperationExecutor execute)
+internal sealed class ClusterScan(
+    NodeContext node, RingEpochTracker epochs, KeyCoverage coverage, FilterTurns turns, KeyOperationExecutor execute)
 {
     /// <summary>Reads one page of keys.</summary>
     /// <param name="request">The key range and the page size. Its partitions are ignored.</param>
@@ -235,9 +236,9 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             {
                 var (key, _) = found[next];
                 var result = await ReadListedKeyAsync(view, key.Key, consistency, deadline, cancellationToken);
+                result = filter is null ? result : (await turns.ApplyAsync([result], filter, deadline))[0];
                 resolved[next] = result.Status switch
                 {
-                    OperationStatus.Found when filter?.Matches(result.Versions) == false => (null, null),
                     OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), null),
                     OperationStatus.NotFound => (null, null),
                     _ => (key, result),

@@ -17,20 +17,15 @@ namespace DaprDynamo.Cluster.Listing;
 /// </summary>
 internal sealed class KeyLister(
     LocalRecords records, PendingProposals pending, RecoveryLedger recovery, PartitionSpace space, TimeProvider time,
-    CapacityLimits limits)
+    CapacityLimits limits, FilterTurns turns)
 {
     /// <summary>The maximum number of keys in a page.</summary>
     internal const int MaxKeysPerPage = 500;
 
-    // The work of a filter is the size of the values times its passes. Each read of the store is short, because other reads wait for it.
-    private const long MaxFilterWorkPerRead = 1024 * 1024;
     private const long MaxFilterWorkPerPage = 64 * 1024 * 1024;
     private const int MaxFilteredKeysPerPage = 10_000;
 
     private static readonly PeerFailure TimedOut = new(PeerFailureKind.Overloaded, "The node could not scan its partitions in time.");
-
-    // Filters take turns, so that they never occupy all of the threads that other reads need.
-    private readonly AsyncSerializer _filterTurns = new();
 
     internal async Task<PeerResponse> ListAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -100,9 +95,10 @@ internal sealed class KeyLister(
             }
 
             isIndexed &= candidates.IsIndexed;
-            foreach (var part in SplitByWork(candidates.Keys, filter))
+            foreach (var part in FilterTurns.Split(candidates.Keys, filter, static listed => listed.SizeBytes))
             {
-                if (await MatchAsync(part, filter, NextDeadline(), cancellationToken) is not { } matches)
+                var keys = part.ConvertAll(static listed => listed.Key);
+                if (await turns.RunAsync(() => records.MatchAsync(keys, filter, cancellationToken), NextDeadline()) is not { } matches)
                 {
                     return EndEarly(TimedOut);
                 }
@@ -115,7 +111,7 @@ internal sealed class KeyLister(
                     return PageUpTo(null);
                 }
 
-                work += part.Sum(listed => WorkOf(listed, filter));
+                work += part.Sum(static listed => (long)listed.SizeBytes) * filter.PassCount;
                 keyCount += part.Count;
                 if (work >= MaxFilterWorkPerPage || keyCount >= MaxFilteredKeysPerPage || partialPageDeadline.HasPassed(time))
                 {
@@ -139,29 +135,6 @@ internal sealed class KeyLister(
         PeerResponse EndEarly(PeerResponse failure) => lastEvaluated is null ? failure : PageUpTo(lastEvaluated);
 
         KeysListed PageUpTo(Key? scannedUpTo) => new(matching.DrainToImmutable(), scannedUpTo) { IsIndexed = isIndexed };
-    }
-
-    /// <returns>Null if the deadline has passed before it was this filter's turn.</returns>
-    private Task<bool?[]?> MatchAsync(List<ListedKey> keys, ValueFilter filter, Deadline deadline, CancellationToken cancellationToken) =>
-        _filterTurns.RunAsync(async () => deadline.HasPassed(time)
-            ? null
-            : await records.MatchAsync(keys.ConvertAll(static listed => listed.Key), filter, cancellationToken));
-
-    private static long WorkOf(ListedKey listed, ValueFilter filter) => listed.SizeBytes * filter.PassCount;
-
-    private static IEnumerable<List<ListedKey>> SplitByWork(ImmutableArray<ListedKey> keys, ValueFilter filter)
-    {
-        for (var next = 0; next < keys.Length;)
-        {
-            List<ListedKey> part = [];
-            for (var work = 0L; next < keys.Length && work < MaxFilterWorkPerRead; next++)
-            {
-                part.Add(keys[next]);
-                work += WorkOf(keys[next], filter);
-            }
-
-            yield return part;
-        }
     }
 
     private async Task<PeerResponse> ScanAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)

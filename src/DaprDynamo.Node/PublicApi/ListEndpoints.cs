@@ -47,7 +47,7 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(request.Limit));
+        var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(request.Limit, isFiltered: request.Filter is not null));
         if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);

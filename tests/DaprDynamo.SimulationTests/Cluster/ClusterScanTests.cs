@@ -60,7 +60,7 @@ public class ClusterScanTests
         var walk = node.Members.Current.PreferenceListOf(SomeKey).AllMemberIds;
         var operations = new List<KeyOperation>();
         var isRepaired = false;
-        return (new ClusterScan(node, epochs: null!, coverage: null!, ExecuteAsync), operations);
+        return (new ClusterScan(node, epochs: null!, coverage: null!, turns: null!, ExecuteAsync), operations);
 
         Task<OperationResult> ExecuteAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken)
         {

@@ -109,6 +109,49 @@ public sealed class KeyListerTests : IAsyncDisposable
         Assert.Equal(PeerFailureKind.Overloaded, Assert.IsType<PeerFailure>(response).Kind);
     }
 
+    [Fact]
+    public async Task Filter_is_never_evaluated_on_the_stack_of_its_caller()
+    {
+        using var isCaller = new ThreadLocal<bool> { Value = true };
+
+        var turn = new FilterTurns(_time).RunAsync<bool>(() => new([isCaller.Value]), Deadline.Never);
+        isCaller.Value = false;
+
+        Assert.False(Assert.Single((await turn)!));
+    }
+
+    [Theory]
+    [InlineData(0, OperationStatus.Found, OperationStatus.NotFound)]
+    [InlineData(2, OperationStatus.Overloaded, OperationStatus.Overloaded)]
+    public async Task Busy_turn_delays_the_filters_of_replica_and_coordinator_but_no_plain_list(
+        int busySeconds, OperationStatus matching, OperationStatus other)
+    {
+        var (turns, filter) = (new FilterTurns(_time), ValueFilter.Parse("@ == 1"));
+        var deadline = Deadline.After(TimeSpan.FromSeconds(1), _time);
+        var lister = await KeyListers.CreateAsync(_store, Space, _time, new(), turns);
+        var request = new ListKeys([0, 1, 2, 3], default, 10);
+        OperationResult[] reads = [await StoreAsync("1"), await StoreAsync("2"), new(OperationStatus.Failed, "n", OperationEffect.None)];
+        var costly = new TaskCompletionSource<bool[]>();
+        var busy = turns.RunAsync<bool>(() => new(costly.Task), Deadline.Never);
+
+        var onReplica = lister.ListAsync(request with { Filter = filter }, deadline, CancellationToken.None);
+        var onCoordinator = turns.ApplyAsync(reads, filter, deadline);
+        var plain = await lister.ListAsync(request, deadline, CancellationToken.None);
+
+        Assert.Equal(2, Assert.IsType<KeysListed>(plain).Keys.Length);
+        Assert.False(onReplica.IsCompleted || onCoordinator.IsCompleted);
+        _time.Advance(TimeSpan.FromSeconds(busySeconds));
+        costly.SetResult([]);
+        await busy;
+        Assert.Equal([matching, other, OperationStatus.Failed], (await onCoordinator).Select(read => read.Status));
+        Assert.Equal(matching == OperationStatus.Found, await onReplica is KeysListed { Keys.Length: 1 });
+
+        async Task<OperationResult> StoreAsync(string json) => new(OperationStatus.Found, "n", OperationEffect.None)
+        {
+            Versions = (await _store.ChangeAsync(Key(json), Write(json), CancellationToken.None))!.Versions,
+        };
+    }
+
     private Task<KeyLister> CreateListerAsync(int maxDeleted) =>
         KeyListers.CreateAsync(_store, Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
 

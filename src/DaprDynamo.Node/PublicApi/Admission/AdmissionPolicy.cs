@@ -104,6 +104,7 @@ internal sealed class AdmissionPolicy
         // Bulk work may have as many operations in flight as small requests. More could exhaust a link's or a proposer's limits.
         var maxBulkPermits = Math.Max(1, maxConcurrentRequests / Demand.OperationsPerPermit);
         _lanes[(int)WorkClass.Bulk] = new(new AdaptiveLimit(maxBulkPermits, target), maxConcurrentRequests);
+        _lanes[(int)WorkClass.Filter] = new(new AdaptiveLimit(maxBulkPermits, target), maxConcurrentRequests);
 
         // A timeout grows with a transaction's size, but assumes that the node runs little more than the largest one.
         _lanes[(int)WorkClass.LargeTransaction] = new(KeyApi.MaxTransactionOperations / Demand.OperationsPerPermit, maxConcurrentRequests);

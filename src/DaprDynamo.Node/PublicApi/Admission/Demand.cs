@@ -41,6 +41,7 @@ internal readonly struct Demand
         Batch,
         Transaction,
         Page,
+        FilteredPage,
     }
 
     /// <summary>Empty for a page, whose keys are not known yet.</summary>
@@ -49,6 +50,7 @@ internal readonly struct Demand
     internal WorkClass Class => (_kind, _size) switch
     {
         (Kind.Transaction, > OperationsPerRound) => WorkClass.LargeTransaction,
+        (Kind.FilteredPage, _) => WorkClass.Filter,
         (Kind.Page, _) or (_, > MaxSmallOperations) => WorkClass.Bulk,
         _ => WorkClass.Small,
     };
@@ -56,7 +58,7 @@ internal readonly struct Demand
     internal bool IsSmall => Class == WorkClass.Small;
 
     /// <summary>The cost while the request runs. A page costs at most one round, because most are far below their limit.</summary>
-    internal int Permits => 1 + ((_kind == Kind.Page ? Math.Min(_size, OperationsPerRound) : _size) / OperationsPerPermit);
+    internal int Permits => 1 + ((Operations.Count == 0 ? Math.Min(_size, OperationsPerRound) : _size) / OperationsPerPermit);
 
     /// <summary>The cost while the request is queued, with all of its operations in memory.</summary>
     internal int QueuedPermits => 1 + (Operations.Count / OperationsPerPermit);
@@ -78,7 +80,7 @@ internal readonly struct Demand
     internal static Demand OfTransaction(IReadOnlyList<KeyOperation> operations) => new(Kind.Transaction, operations.Count, operations);
 
     /// <summary>Describes one page of a list or of a delete by prefix.</summary>
-    internal static Demand OfPage(int maxKeys) => new(Kind.Page, maxKeys, []);
+    internal static Demand OfPage(int maxKeys, bool isFiltered = false) => new(isFiltered ? Kind.FilteredPage : Kind.Page, maxKeys, []);
 
     /// <summary>Returns how much of its key's window an operation takes; 0 if the request does not queue for that key.</summary>
     internal int KeyLoadOf(KeyOperation operation) => _kind switch

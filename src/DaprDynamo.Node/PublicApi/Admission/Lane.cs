@@ -8,6 +8,9 @@ internal enum WorkClass
     /// <summary>Pages, and the batches and transactions that are not small.</summary>
     Bulk,
 
+    /// <summary>Pages with a filter, which wait for each other's turns.</summary>
+    Filter,
+
     /// <summary>Transactions of several rounds, which may run for much longer than other requests may wait.</summary>
     LargeTransaction,
 }

@@ -166,10 +166,10 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         {
             var fitting = CountKeysThatFit(keys, i, maxSizeBytes - SizeOf(writer));
             List<Key> batch = [.. keys.Skip(i).Take(fitting).Select(static listed => listed.Key)];
-            foreach (var result in await ReadAsync(page, batch, request.Consistency, cancellationToken))
+            foreach (var result in await ReadAsync(page, batch, request, cancellationToken))
             {
                 var key = keys[i++].Key;
-                if (result.Status == OperationStatus.Found && request.Filter?.Matches(result.Versions) != false)
+                if (result.Status == OperationStatus.Found)
                 {
                     Write(key, result);
                     if (written > 0 && SizeOf(writer) + entry.WrittenCount > maxSizeBytes)
@@ -180,7 +180,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
                     writer.WriteRawValue(entry.WrittenSpan, skipInputValidation: true);
                     written++;
                 }
-                else if (result.Status is not (OperationStatus.Found or OperationStatus.NotFound))
+                else if (result.Status != OperationStatus.NotFound)
                 {
                     // Return the entries so far as a short page. If the failure persists, the request for the next page reports it.
                     return written > 0 ? (last, null) : ReportUnreadKey(page, key, result);
@@ -229,12 +229,13 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
 
     /// <summary>Reads a batch of keys. A listing of all replicas records those that did not contribute to a successful read.</summary>
     private async Task<IEnumerable<OperationResult>> ReadAsync(
-        ScannedPage page, List<Key> keys, ListConsistency consistency, CancellationToken cancellationToken)
+        ScannedPage page, List<Key> keys, ListRequest request, CancellationToken cancellationToken)
     {
         var service = running.Node.Keys;
         if (page.Coverage is not { } coverage)
         {
-            return await service.ReadListedAsync(keys, consistency, KeyApi.MaxPageSizeBytes, page.Deadline, cancellationToken);
+            var found = await service.ReadListedAsync(keys, request.Consistency, KeyApi.MaxPageSizeBytes, page.Deadline, cancellationToken);
+            return request.Filter is { } filter ? await service.ApplyFilterAsync(found, filter, page.Deadline) : found;
         }
 
         var reads = await service.ReadManyFromAllReplicasAsync(

@@ -77,7 +77,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
         do
         {
             // Acquire a permit per page rather than per request, so that other bulk work gets its turn between pages.
-            var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(pageSize));
+            var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(pageSize, isFiltered: request.Filter is not null));
             if (!isAdmitted)
             {
                 return Stopped(count, next, Problem.Overloaded);

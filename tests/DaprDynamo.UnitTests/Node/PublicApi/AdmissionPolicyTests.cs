@@ -156,6 +156,15 @@ public sealed class AdmissionPolicyTests
     }
 
     [Fact]
+    public void Filtered_pages_queue_behind_each_other_but_block_no_plain_page()
+    {
+        var filtered = EnterMany(20, () => Demand.OfPage(1000, isFiltered: true));
+
+        Assert.True(filtered[^1].IsQueued);
+        Assert.True(IsRunning(Enter(Demand.OfPage(1000))));
+    }
+
+    [Fact]
     public void Largest_transactions_queue_behind_each_other_but_block_no_other_work()
     {
         var transactions = EnterMany(3, () => Demand.OfTransaction(Writes(10_000)));
