@@ -83,7 +83,7 @@ public sealed class KeyService
         return _batchExecutor.ExecuteAsync(operations, maxReadSizeBytes, response, deadline, cancellationToken);
     }
 
-    /// <summary>Executes operations on any keys, so that all or none of them take effect. It continues if the client disconnects.</summary>
+    /// <summary>Executes operations on any keys, so that all or none of them take effect, even if the client disconnects.</summary>
     /// <param name="response">Grows for the values in the result; null if the caller has reserved that memory already.</param>
     /// <param name="deadline">When the client stops waiting.</param>
     /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>

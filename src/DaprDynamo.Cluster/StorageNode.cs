@@ -203,13 +203,13 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public long TimeOfLimitsMs => LateWrites.NowMs(_node.ClusterTime.Read(), _node);
 
     /// <summary>
-    /// The time up to which values have expired. It trails <see cref="ClusterTimeMs"/> while clocks disagree, and is null when that is.
+    /// The time up to which values have expired. Trails <see cref="ClusterTimeMs"/> while clocks disagree; null if the time is unknown.
     /// </summary>
     public long? ExpiredUpToMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
 
     internal ProcessGate Processes { get; }
 
-    /// <summary>Creates a node and starts its background work. It serves clients once <see cref="NotServingReason"/> is null.</summary>
+    /// <summary>Creates a node and starts its background work. The node serves once <see cref="NotServingReason"/> is null.</summary>
     /// <param name="membership">The node's identity, and how it finds its cluster.</param>
     /// <param name="ports">The store, transport, clock and other dependencies.</param>
     /// <exception cref="StoreException">The store could not be read, or failed for a reason other than a full disk.</exception>

@@ -174,7 +174,7 @@ public enum OperationRoute
     /// <summary>Any replica coordinates the write.</summary>
     QuorumWrite,
 
-    /// <summary>A quorum put that keeps the expiry. It must not run twice, so it goes to the proposer's node without hedging.</summary>
+    /// <summary>A quorum put that keeps the expiry must not run twice, and so goes to the proposer's node without hedging.</summary>
     QuorumWriteAtProposer,
 
     /// <summary>A renewal, or a delete without a clock: an <see cref="OrderedWrite"/> while a majority is healthy.</summary>

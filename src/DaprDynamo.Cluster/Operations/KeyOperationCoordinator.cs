@@ -183,8 +183,7 @@ internal sealed class KeyOperationCoordinator(
                 _ => OperationStatus.Written,
             };
 
-            // Choose the time at which expired values are filtered out of the result. It is capped just before the new value expires, so
-            // that the client sees its own write even if the TTL has already run out.
+            // Cap the time just before the new value expires, so that the client sees its own write even if the TTL has run out.
             var shownAt = write.ExpiresAtMs == 0 ? now : now with { UnixTimeMs = Math.Min(now.UnixTimeMs, write.ExpiresAtMs - 1) };
 
             // Merge into the result the values that were read from a quorum to check the write's condition, because other replicas may hold

@@ -51,7 +51,7 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
         }
     }
 
-    /// <summary>Reads the entry of one key. It has no siblings if the key has no value.</summary>
+    /// <summary>Reads the entry of one key. The entry has no siblings if the key has no value.</summary>
     /// <exception cref="InvalidDataException">A row is corrupt.</exception>
     public ListedKey Find(Key key)
     {

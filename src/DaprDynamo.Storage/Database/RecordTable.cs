@@ -126,7 +126,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         }
     }
 
-    /// <summary>Summarizes a partition's records after a key lazily, in key order. It holds only one value at a time.</summary>
+    /// <summary>Summarizes a partition's records after a key lazily, in key order, with one value in memory at a time.</summary>
     /// <exception cref="CorruptKeyException">The scan may miss rows.</exception>
     public IEnumerable<SummarizedRow> ScanSummaries(int partition, Key? after, KeyCheck check) =>
         Rows.Scan(partition, after, check).Select(found => Summarize(found.Key, found.Row));

@@ -12,7 +12,7 @@ namespace DaprDynamo.Storage.Database;
 /// While a row was misplaced, a write of its key may have created a second row, and a removal may have missed it.
 /// </para>
 /// </summary>
-/// <remarks>It runs in the database writer's transaction, and not during a flush, so that the key index matches the records.</remarks>
+/// <remarks>A repair runs in the database writer's transaction, and not during a flush, so that the key index matches the records.</remarks>
 internal sealed class RowRepair(
     SqliteConnection connection, SqliteFile file, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexWriter index,
     SummaryWriter summaries, ValueIndexWriter valueIndexes)
@@ -134,7 +134,7 @@ internal sealed class RowRepair(
         }
     }
 
-    /// <summary>Enumerates the indexed keys that have a row's partition and time of change. It scans the whole index, but lazily.</summary>
+    /// <summary>Enumerates the indexed keys that have a row's partition and time of change, by a lazy scan of the whole index.</summary>
     private IEnumerable<Key> ReadIndexedKeysLike(RawRow like)
     {
         if (file.KeyIndexHealth.IsCorrupt)

@@ -5,7 +5,7 @@ using DaprDynamo.Storage.Database;
 
 namespace DaprDynamo.Storage.Maintenance;
 
-/// <summary>Builds each <see cref="RowFilter"/> when it is due. It scans one partition at a time, so that reads can overtake it.</summary>
+/// <summary>Builds each <see cref="RowFilter"/> that is due, one partition at a time, so that reads can overtake the scan.</summary>
 internal sealed class RowFilterBuilder(
     RowFilters filters,
     KeyIndexRebuilder rebuilder,

@@ -72,7 +72,7 @@ internal class Ticket(ClientId client, Demand demand)
 /// </summary>
 internal sealed class AdmissionPolicy
 {
-    /// <summary>The load that may run on one key; see <see cref="Demand.KeyLoadOf"/>. It fills one proposal while another runs.</summary>
+    /// <summary>The load that may run on one key; see <see cref="Demand.KeyLoadOf"/>. Enough to fill a proposal while another runs.</summary>
     internal const int KeyWindow = 128;
 
     internal const int MaxQueuedPerKey = 1024;
@@ -116,7 +116,7 @@ internal sealed class AdmissionPolicy
     /// <summary>Whether so many requests wait that the pause must end, before further ones are rejected.</summary>
     internal bool MustEndPause => AreWritesPaused && (IsHalfFull(_waitingForKeys) || IsHalfFull(_lanes[(int)WorkClass.Bulk].Waiting));
 
-    /// <summary>Whether scans should yield. It leaves room for the requests that pile up during one more page.</summary>
+    /// <summary>Whether scans should yield. The threshold leaves room for the requests that pile up during one more page.</summary>
     internal bool IsBusy => Small.InUse > Small.Limit / 4;
 
     internal PermitPool Small => PermitsOf(WorkClass.Small);

@@ -28,7 +28,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
     /// </summary>
     private const int EnvelopeSizeBytes = 8 * 1024;
 
-    /// <summary>The estimated size of an entry without its values. It is used to avoid reading more keys than fit in the page.</summary>
+    /// <summary>The estimated size of an entry without its values, so that no more keys are read than fit in the page.</summary>
     private const int EntryOverheadSizeBytes = 200;
 
     private static readonly Problem UnreadableKeyProblem = new(
