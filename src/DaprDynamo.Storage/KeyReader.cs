@@ -44,8 +44,8 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
     }
 
     /// <summary>Uses a reader thread even for cached records, because many evaluations would hold up the node's other requests.</summary>
-    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
-        reader.ReadAsync(session => keys.Select(key => Match(session, key, filter)).ToArray(), cancellationToken);
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter) =>
+        reader.ReadAsync(session => keys.Select(key => Match(session, key, filter)).ToArray(), CancellationToken.None);
 
     private bool? Match(ReadSession session, Key key, ValueFilter filter)
     {

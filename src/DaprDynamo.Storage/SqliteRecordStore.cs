@@ -230,8 +230,7 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
-        _keyReader.MatchAsync(keys, filter, cancellationToken);
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter) => _keyReader.MatchAsync(keys, filter);
 
     /// <inheritdoc/>
     public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken)

@@ -98,7 +98,8 @@ internal sealed class KeyLister(
             foreach (var part in FilterTurns.Split(candidates.Keys, filter, static listed => listed.SizeBytes))
             {
                 var keys = part.ConvertAll(static listed => listed.Key);
-                if (await turns.RunAsync(() => records.MatchAsync(keys, filter, cancellationToken), NextDeadline()) is not { } matches)
+                cancellationToken.ThrowIfCancellationRequested();
+                if (await turns.RunAsync(() => records.MatchAsync(keys, filter), NextDeadline()) is not { } matches)
                 {
                     return EndEarly(TimedOut);
                 }

@@ -173,11 +173,12 @@ public interface IRecordStore : IAsyncDisposable
     ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Evaluates a filter on the records of some keys, including their expired values. It adds none to a cache, because a scan would evict
-    /// the keys that are in use. The default suits a store that holds its records in memory anyway.
+    /// Evaluates a filter on the records of some keys, including their expired values. No record is cached, because a scan would evict the
+    /// keys that are in use. The call cannot be cancelled: the filter's turn would end while its thread is still busy, and further filters
+    /// would occupy the other threads. The default suits a store that holds its records in memory anyway.
     /// </summary>
     /// <returns>For each key, whether it has a matching value; null if its record is corrupt.</returns>
-    async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken)
+    async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter)
     {
         return await Task.WhenAll(keys.Select(MatchOneAsync));
 
@@ -185,7 +186,7 @@ public interface IRecordStore : IAsyncDisposable
         {
             try
             {
-                return await ReadAsync(key, cancellationToken) is { } record && filter.Matches(record.Versions);
+                return await ReadAsync(key, CancellationToken.None) is { } record && filter.Matches(record.Versions);
             }
             catch (StoreCorruptException corruption) when (corruption.Key is not null)
             {

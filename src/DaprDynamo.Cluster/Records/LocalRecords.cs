@@ -129,9 +129,9 @@ internal sealed class LocalRecords(
     }
 
     /// <summary>Like <see cref="IRecordStore.MatchAsync"/>, but also queues the corrupt records for repair.</summary>
-    internal async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken)
+    internal async ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter)
     {
-        var matches = await store.MatchAsync(keys, filter, cancellationToken);
+        var matches = await store.MatchAsync(keys, filter);
         foreach (var key in keys.Where((_, index) => matches[index] is null))
         {
             CorruptKeys.Add(key);

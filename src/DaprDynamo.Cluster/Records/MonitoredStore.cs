@@ -105,8 +105,7 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
         TrackDiskHealth(store.ScanKeysAsync(query, cancellationToken), disk.ReadActivity);
 
     /// <summary>Is not monitored, because a costly filter would look like a stalled disk.</summary>
-    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter, CancellationToken cancellationToken) =>
-        store.MatchAsync(keys, filter, cancellationToken);
+    public ValueTask<bool?[]> MatchAsync(IReadOnlyList<Key> keys, ValueFilter filter) => store.MatchAsync(keys, filter);
 
     public ValueTask<IndexingStep> RunIndexingStepAsync(ImmutableArray<IndexDefinition> wanted, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.RunIndexingStepAsync(wanted, cancellationToken), disk.NonRecordWriteActivity);

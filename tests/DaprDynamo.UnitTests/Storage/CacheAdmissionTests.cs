@@ -68,7 +68,7 @@ public sealed class CacheAdmissionTests : IDisposable
 
         for (var scan = 0; scan < 3; scan++)
         {
-            Assert.Equal([true, false], await store.MatchAsync([Key("k"), Key("absent")], ValueFilter.Parse("@[0] == 1"), None));
+            Assert.Equal([true, false], await store.MatchAsync([Key("k"), Key("absent")], ValueFilter.Parse("@[0] == 1")));
         }
 
         Assert.Equal(0, store.ReadCacheUsage().HitCount);

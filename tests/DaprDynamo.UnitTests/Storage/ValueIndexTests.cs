@@ -294,7 +294,7 @@ public sealed class ValueIndexTests : IDisposable
 
         async Task<IEnumerable<ListedKey>> SelectAsync(List<ListedKey> keys)
         {
-            var matches = await store.MatchAsync(keys.ConvertAll(static listed => listed.Key), query.Filter!, None);
+            var matches = await store.MatchAsync(keys.ConvertAll(static listed => listed.Key), query.Filter!);
             return keys.Where((_, index) => matches[index] == true);
         }
     }
