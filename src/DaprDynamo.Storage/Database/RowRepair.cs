@@ -12,7 +12,7 @@ namespace DaprDynamo.Storage.Database;
 /// While a row was misplaced, a write of its key may have created a second row, and a removal may have missed it.
 /// </para>
 /// </summary>
-/// <remarks>A repair runs in the database writer's transaction, and not during a flush, so that the key index matches the records.</remarks>
+/// <remarks>A repair runs in the database writer's transaction, not during a flush, so that the key index matches the records.</remarks>
 internal sealed class RowRepair(
     SqliteConnection connection, SqliteFile file, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexWriter index,
     SummaryWriter summaries, ValueIndexWriter valueIndexes)

@@ -72,7 +72,7 @@ internal class Ticket(ClientId client, Demand demand)
 /// </summary>
 internal sealed class AdmissionPolicy
 {
-    /// <summary>The load that may run on one key; see <see cref="Demand.KeyLoadOf"/>. Enough to fill a proposal while another runs.</summary>
+    /// <summary>The load that may run on one key; see <see cref="Demand.KeyLoadOf"/>. Enough for one proposal while another runs.</summary>
     internal const int KeyWindow = 128;
 
     internal const int MaxQueuedPerKey = 1024;
