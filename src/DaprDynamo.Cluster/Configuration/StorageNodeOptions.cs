@@ -113,7 +113,7 @@ public sealed record StorageNodeOptions
     /// Whether the operator has restored the data directory from a copy. The node then starts a new storage generation and refills its
     /// partitions, even if no reachable peer knows of the rollback.
     /// </summary>
-    public bool RenewGeneration { get; init; }
+    public bool IsRestored { get; init; }
 
     /// <summary>The upper bound of the random backoff before a ring change is retried.</summary>
     public int MaxRingChangeBackoffMs { get; init; } = 500;

@@ -94,7 +94,7 @@ internal sealed class OwnClaim(NodeContext node, PeerStatusTable statuses)
             own?.Incarnation ?? 0,
             IsEstablished: hasStarted && memberIds.Any(id => statuses.LatestOf(id) is not null),
             SupporterCount: memberIds.Count(id => id == relayId || statuses.TimeSinceResponse(id) <= node.Options.UnreachableTimeout),
-            IsRestored: node.Options.RenewGeneration,
+            IsRestored: node.Options.IsRestored,
             _startedAtMs);
     }
 

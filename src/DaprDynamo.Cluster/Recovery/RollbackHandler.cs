@@ -37,14 +37,14 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
     /// <exception cref="StoreException">A write failed for a reason other than a full disk, or after a declared restore.</exception>
     internal async Task BeginAsync()
     {
-        if (node.Options.RenewGeneration)
+        if (node.Options.IsRestored)
         {
             node.Recovery.Apply(static state => state.WithDeclaredRestore());
         }
 
         if (node.Recovery.State.Stage == RecoveryStage.Purging)
         {
-            await StartRefillOnceAsync("it has a file named 'restored', or Dynamo:RenewGeneration is set");
+            await StartRefillOnceAsync("its files are copies, or it has a file named 'restored'");
         }
 
         await generations.BeginAsync();

@@ -23,7 +23,7 @@ internal sealed class StorageGenerations(NodeContext node, LocalRecords records,
     {
         try
         {
-            if (node.Recovery.WasShutDownCleanly && !(node.Options.RenewGeneration && node.Members.WasMemberBeforeStartup))
+            if (node.Recovery.WasShutDownCleanly && !(node.Options.IsRestored && node.Members.WasMemberBeforeStartup))
             {
                 await SetShutDownAsync(false);
                 return;

@@ -10,7 +10,6 @@ internal static class EngineOptions
 
     internal static StorageNodeOptions From(NodeOptions options, MemoryPlan memory) => new()
     {
-        RenewGeneration = options.RenewGeneration,
         SloppyQuorum = options.SloppyQuorum,
         MinHedgeDelayMs = options.MinHedgeDelayMs,
         MaxHedgeDelayMs = options.MaxHedgeDelayMs,

@@ -153,12 +153,6 @@ public sealed record NodeOptions : IValidatableObject
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Whether the data directory was restored from a copy. Every start with this setting counts as a restore, so prefer a file named
-    /// <c>restored</c> in the directory, which the node deletes.
-    /// </summary>
-    public bool RenewGeneration { get; init; }
-
-    /// <summary>
     /// Whether the cluster stays able to go back to the previous release after all members are upgraded. It then uses no new messages or
     /// stored formats. The upgrade becomes final once no member has this setting.
     /// </summary>

@@ -114,7 +114,7 @@ internal sealed class RunningNode(
             _logger.LogWarning("The data directory was restored or copied, so the node first compares it with the other replicas");
         }
 
-        var engine = EngineOptions.From(options with { RenewGeneration = options.RenewGeneration || IsRestored }, memory);
+        var engine = EngineOptions.From(options, memory) with { IsRestored = IsRestored };
         _node = await StorageNode.StartAsync(engine, membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",

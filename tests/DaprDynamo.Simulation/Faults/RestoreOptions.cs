@@ -2,7 +2,7 @@ namespace DaprDynamo.Simulation.Faults;
 
 /// <summary>How a run restores data directories from snapshots.</summary>
 /// <param name="Nodes">The number of nodes that are restored.</param>
-/// <param name="NodesWithFlag">How many of them start with <c>RenewGeneration</c>.</param>
+/// <param name="NodesWithFlag">How many of them start with <c>IsRestored</c>.</param>
 /// <param name="Within">The latest time of the restore, from the start of the workload.</param>
 /// <param name="StopProbability">The probability that a node that is not restored is stopped at the same time.</param>
 /// <param name="MaxStartGap">The longest time between the starts of two nodes.</param>

@@ -263,7 +263,7 @@ internal sealed class SimulatedNode(
     {
         try
         {
-            var engine = await EngineUnderTest.StartAsync(options.Engine with { RenewGeneration = _renewsGeneration }, member, ports);
+            var engine = await EngineUnderTest.StartAsync(options.Engine with { IsRestored = _renewsGeneration }, member, ports);
             _renewsGeneration = false;
             simulator.RequireInsideProcess(process, "the engine's start");
             network.Listen(new NetworkEndpoint(Host, process, ports.Time, HandlerOf(engine)));

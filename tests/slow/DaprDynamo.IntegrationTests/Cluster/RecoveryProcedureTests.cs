@@ -27,7 +27,8 @@ public sealed class RecoveryProcedureTests
         foreach (var node in survivors.Where(_ => areSurvivorsRestored))
         {
             await node.KillAsync();
-            node.Start(new Dictionary<string, string> { ["Dynamo__RenewGeneration"] = "true" });
+            await File.WriteAllTextAsync(Path.Combine(node.DataDirectory, "restored"), "");
+            node.Start();
         }
 
         await WaitUntilSuspectedAsync(survivors[0], lost);

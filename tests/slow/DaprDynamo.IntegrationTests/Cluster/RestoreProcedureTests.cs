@@ -32,7 +32,7 @@ public sealed class RestoreProcedureTests
             }
         }
 
-        Assert.All(restored, node => Assert.True(node.OutputContains("Dynamo:RenewGeneration"), node.Output(40)));
+        Assert.All(restored, node => Assert.True(node.OutputContains("its files are copies"), node.Output(40)));
         Assert.Equal(200, await ReadAsync(api, "earlier"));
         Assert.Equal(statusOfLaterKey, await ReadAsync(api, "later"));
     }
