@@ -21,7 +21,7 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
     // Set if the latest wrapper says that another page follows it.
     private (long Line, string Text)? _continuation;
 
-    /// <summary>Whether the file has an array of records. It is known after the first read.</summary>
+    /// <summary>Whether the file has an array of records; false until the first read.</summary>
     internal bool IsArray { get; private set; }
 
     /// <exception cref="ImportException">The text is not valid JSON, a record is too large, or the records' path is missing.</exception>
@@ -32,7 +32,7 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
         {
             if (options.RecordsPath is not { } path)
             {
-                yield return await ReadRecordAsync(item, cancellationToken);
+                yield return await _scanner.ReadValueAsync(item, cancellationToken);
                 continue;
             }
 
@@ -80,7 +80,7 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
         return MoveThroughAsync("array", ']', cancellationToken);
     }
 
-    /// <summary>Consumes the brackets and commas of an array or object. It stops before each member, which the caller must read.</summary>
+    /// <summary>Consumes the brackets and commas of an array or object, and stops before each member, which the caller must read.</summary>
     /// <returns>The members' numbers, counting from 1.</returns>
     private async IAsyncEnumerable<long?> MoveThroughAsync(
         string container, char closing, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -105,12 +105,6 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
         }
 
         await _scanner.AdvanceAsync(cancellationToken);
-    }
-
-    private async ValueTask<JsonRecord> ReadRecordAsync(long? item, CancellationToken cancellationToken)
-    {
-        await _scanner.ReadValueAsync(item, cancellationToken);
-        return new JsonRecord(_scanner.Position, _scanner.Record);
     }
 
     /// <summary>Reads the next value, and returns the records at a path in it.</summary>
@@ -152,13 +146,13 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
     {
         if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != '[')
         {
-            yield return await ReadRecordAsync(item: null, cancellationToken);
+            yield return await _scanner.ReadValueAsync(item: null, cancellationToken);
             yield break;
         }
 
         await foreach (var item in MoveThroughArrayAsync(cancellationToken))
         {
-            yield return await ReadRecordAsync(item, cancellationToken);
+            yield return await _scanner.ReadValueAsync(item, cancellationToken);
         }
     }
 
@@ -170,8 +164,8 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
             throw _scanner.SyntaxError("expected a property name in double quotes.");
         }
 
-        await _scanner.ReadValueAsync(item: null, cancellationToken);
-        var name = JsonSerializer.Deserialize<string>(_scanner.Record.Span)!;
+        var (_, json) = await _scanner.ReadValueAsync(item: null, cancellationToken);
+        var name = JsonSerializer.Deserialize<string>(json.Span)!;
         if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != ':')
         {
             throw _scanner.SyntaxError("expected a colon.");
@@ -183,16 +177,16 @@ internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, Kno
 
     private async ValueTask SkipPropertyAsync(string name, List<string> skippedNames, CancellationToken cancellationToken)
     {
-        await _scanner.ReadValueAsync(item: null, cancellationToken);
+        var (position, json) = await _scanner.ReadValueAsync(item: null, cancellationToken);
         if (skippedNames.Count < MaxListedNames)
         {
             skippedNames.Add(name);
         }
 
-        var isSet = !_scanner.Record.Span.SequenceEqual("false"u8) && !_scanner.Record.Span.SequenceEqual("null"u8);
+        var isSet = !json.Span.SequenceEqual("false"u8) && !json.Span.SequenceEqual("null"u8);
         if (isSet && format is not null && format.ContinuationProperties.Contains(name))
         {
-            _continuation = (_scanner.Position.Line, $"{ImportMessage.Quote(name)} says that the source has more records than the file.");
+            _continuation = (position.Line, $"{ImportMessage.Quote(name)} says that the source has more records than the file.");
         }
     }
 }

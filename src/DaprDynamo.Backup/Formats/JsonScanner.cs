@@ -1,81 +1,81 @@
-using System.Buffers;
-using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
 
-/// <summary>
-/// Reads one JSON value at a time from a text of any size. It only follows brackets and strings; a JSON reader validates each value.
-/// </summary>
+/// <summary>Reads one JSON value at a time from a text of any size, and tracks the line and the column for error messages.</summary>
 /// <param name="text">The text, in UTF-8.</param>
 /// <param name="options">Determine the size at which a value is rejected, without reading the rest of it.</param>
 internal sealed class JsonScanner(Stream text, ImportOptions options)
 {
     internal const int EndOfText = -1;
 
-    private static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\\r\n"u8);
-    private static readonly SearchValues<byte> Structure = SearchValues.Create("\"{}[]"u8);
-    private static readonly SearchValues<byte> LiteralEnds = SearchValues.Create(",]} \t\r\n"u8);
+    private static readonly JsonReaderOptions ReaderOptions = new() { AllowMultipleValues = true, MaxDepth = KeyApi.MaxAnswerDepth };
 
     private readonly RecordSizeLimit _limit = RecordSizeLimit.For(options);
-    private readonly byte[] _chunk = new byte[64 * 1024];
-    private readonly ArrayBufferWriter<byte> _record = new();
-    private ReadOnlyMemory<byte> _unread;
+    private byte[] _buffer = new byte[64 * 1024];
+    private Memory<byte> _unread;
     private LineCounter _lines;
     private long _column = 1;
-    private long _recordColumn;
+    private bool _hasTextEnded;
     private bool _isFirstValue = true;
 
     /// <summary>The line of the next byte.</summary>
     internal long Line => _lines.Line;
 
-    /// <summary>The position of the current value.</summary>
-    internal RecordPosition Position { get; private set; }
-
-    /// <summary>The current value, which is valid JSON. The next read overwrites it.</summary>
-    internal ReadOnlyMemory<byte> Record => _record.WrittenMemory;
+    private static ReadOnlySpan<byte> ByteOrderMark => "\uFEFF"u8;
 
     /// <summary>Reads the value that starts at the byte which <see cref="SkipWhiteSpaceAsync"/> has returned.</summary>
     /// <param name="item">The value's number in its array; null if it is not in one.</param>
     /// <exception cref="ImportException">The value is not valid JSON, or is too large.</exception>
-    internal async ValueTask ReadValueAsync(long? item, CancellationToken cancellationToken)
+    internal async ValueTask<JsonRecord> ReadValueAsync(long? item, CancellationToken cancellationToken)
     {
-        if (_unread.IsEmpty)
+        var position = new RecordPosition(Line, item);
+        int? length;
+        try
         {
-            throw SyntaxError("the input ends before the value is complete.");
+            while ((length = MeasureValue()) is null && !_hasTextEnded)
+            {
+                RejectIfTooLarge(_unread.Span, position);
+                await FillAsync(cancellationToken);
+            }
+        }
+        catch (JsonException)
+        {
+            // The diagnosis needs the text after the error, for example to recognize NaN.
+            await FillAsync(cancellationToken);
+            length = null;
         }
 
-        _recordColumn = _column;
-        Position = new RecordPosition(_lines.Line, item);
-        _record.ResetWrittenCount();
-        await CopyValueAsync(cancellationToken);
+        // The reader accepts unpaired surrogates, so a complete value is checked too.
+        var json = _unread[..(length ?? _unread.Length)];
+        RejectIfInvalid(json.Span);
+        RejectIfTooLarge(json.Span, position);
         _isFirstValue = false;
-        if (FindSyntaxError() is { } error)
-        {
-            throw Locate(error);
-        }
+        Consume(json.Length);
+        return new(position, json);
     }
 
     /// <summary>Returns the next byte that is not white space, without consuming it.</summary>
     internal async ValueTask<int> SkipWhiteSpaceAsync(CancellationToken cancellationToken)
     {
-        while (await FillAsync(cancellationToken))
+        while (true)
         {
-            switch (_unread.Span)
+            if (_unread.Length < ByteOrderMark.Length)
             {
-                case [(byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..]:
-                    Consume(1);
-                    break;
-                case [0xEF, 0xBB, 0xBF, ..]:
-                    // Joining files that were saved on Windows leaves their byte order marks between the records.
-                    Consume(3);
-                    break;
-                case var text:
-                    return text[0];
+                await FillAsync(cancellationToken);
             }
-        }
 
-        return EndOfText;
+            // Joining files that were saved on Windows leaves their byte order marks between the records.
+            var rest = _unread.Span.StartsWith(ByteOrderMark) ? _unread.Span[ByteOrderMark.Length..] : _unread.Span.TrimStart(" \t\r\n"u8);
+            if (rest.Length == _unread.Length)
+            {
+                return rest.IsEmpty ? EndOfText : rest[0];
+            }
+
+            Consume(_unread.Length - rest.Length);
+        }
     }
 
     /// <summary>Consumes the byte that <see cref="SkipWhiteSpaceAsync"/> has returned, and skips to the next one.</summary>
@@ -86,158 +86,70 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
     }
 
     /// <summary>Returns an exception for an error at the next byte.</summary>
-    internal ImportException SyntaxError(string cause) => new(_lines.Line, $"Invalid JSON at column {_column}: {cause}");
+    internal ImportException SyntaxError(string cause) => new(Line, $"Invalid JSON at column {_column}: {cause}");
 
-    /// <summary>Copies the next value to the record. An invalid value may be copied only in part, but always including its error.</summary>
-    private async ValueTask CopyValueAsync(CancellationToken cancellationToken)
+    /// <returns>The length of the next value; null if the buffer does not contain its end.</returns>
+    private int? MeasureValue()
     {
-        if (_unread.Span[0] is not ((byte)'{' or (byte)'[' or (byte)'"'))
+        var reader = new Utf8JsonReader(_unread.Span, _hasTextEnded, new(ReaderOptions));
+        return reader.Read() && reader.TrySkip() ? (int)reader.BytesConsumed : null;
+    }
+
+    /// <summary>Reads more text. The buffer grows only when one value fills it, and to just above the size limit at most.</summary>
+    private async ValueTask FillAsync(CancellationToken cancellationToken)
+    {
+        if (_hasTextEnded)
         {
-            Copy(1);
-            await CopyUntilAsync(LiteralEnds, cancellationToken);
             return;
         }
 
-        var depth = 0;
-        do
-        {
-            var token = await CopyUntilAsync(Structure, cancellationToken);
-            if (token == EndOfText)
-            {
-                return;
-            }
-
-            Copy(1);
-            depth += token switch { '{' or '[' => 1, '}' or ']' => -1, _ => 0 };
-            var isComplete = token != '"' || await CopyRestOfStringAsync(cancellationToken);
-            if (!isComplete)
-            {
-                return;
-            }
-        }
-        while (depth > 0);
-    }
-
-    /// <returns>False if the line or the text ends before the closing quote.</returns>
-    private async ValueTask<bool> CopyRestOfStringAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var delimiter = await CopyUntilAsync(StringDelimiters, cancellationToken);
-            Copy(delimiter == EndOfText ? 0 : 1);
-            if (delimiter is '\r' or '\n')
-            {
-                // Close the string, so that the error is reported as a line break in it, and not as a file that ends too early.
-                _record.Write("\""u8);
-            }
-
-            if (delimiter != '\\')
-            {
-                return delimiter == '"';
-            }
-
-            var hasEscapedCharacter = await FillAsync(cancellationToken);
-            Copy(hasEscapedCharacter ? 1 : 0);
-        }
-    }
-
-    /// <summary>Copies the text before the next delimiter, and returns that delimiter without consuming it.</summary>
-    private async ValueTask<int> CopyUntilAsync(SearchValues<byte> delimiters, CancellationToken cancellationToken)
-    {
-        while (await FillAsync(cancellationToken))
-        {
-            var index = _unread.Span.IndexOfAny(delimiters);
-            Copy(index < 0 ? _unread.Length : index);
-            if (index >= 0)
-            {
-                return _unread.Span[0];
-            }
-        }
-
-        return EndOfText;
-    }
-
-    /// <returns>False if the whole text has been consumed.</returns>
-    private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
-    {
-        if (_unread.IsEmpty)
-        {
-            _unread = _chunk.AsMemory(0, await text.ReadAsync(_chunk, cancellationToken));
-        }
-
-        return !_unread.IsEmpty;
-    }
-
-    private void Copy(int length)
-    {
-        var previousSizeBytes = _record.WrittenCount;
-        _record.Write(_unread.Span[..length]);
-        Consume(length);
-        if (IsLargeWrapper(previousSizeBytes))
-        {
-            throw RecordSizeLimit.ForRecords.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span, options));
-        }
-
-        if (_record.WrittenCount > _limit.SizeBytes)
-        {
-            // A missing bracket makes a record swallow the following ones. The JSON reader then finds an error well before the end.
-            var error = FindSyntaxError();
-            throw error is { IsIncomplete: false }
-                ? Locate(error)
-                : _limit.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span, options));
-        }
-    }
-
-    /// <summary>
-    /// Whether the file's first value has just outgrown a record, and holds an array of records. Only an exported key may be larger, so
-    /// the rest need not be read.
-    /// </summary>
-    private bool IsLargeWrapper(int previousSizeBytes)
-    {
-        var limit = RecordSizeLimit.ForRecords.SizeBytes;
-        return _isFirstValue && previousSizeBytes <= limit && _record.WrittenCount > limit
-            && JsonOutline.Of(Record.Span).Exists(property => property is { ObjectCount: > 0, Name: not ("value" or "siblings") });
+        _buffer = _unread.Length < _buffer.Length ? _buffer : new byte[Math.Min(2 * _buffer.Length, _limit.SizeBytes) + 1];
+        _unread.CopyTo(_buffer);
+        var free = _buffer.AsMemory(_unread.Length);
+        var length = await text.ReadAtLeastAsync(free, free.Length, throwOnEndOfStream: false, cancellationToken);
+        _hasTextEnded = length < free.Length;
+        _unread = _buffer.AsMemory(0, _unread.Length + length);
     }
 
     private void Consume(int length)
     {
         var consumed = _unread.Span[..length];
         var lineStart = consumed.LastIndexOfAny((byte)'\n', (byte)'\r') + 1;
-        _column = lineStart > 0 ? 1 : _column;
-        foreach (var code in consumed[lineStart..])
-        {
-            // A UTF-8 continuation byte does not start a character.
-            _column += code is >= 0x80 and < 0xC0 ? 0 : 1;
-        }
-
+        _column = (lineStart > 0 ? 1 : _column) + Encoding.UTF8.GetCharCount(consumed[lineStart..]);
         _lines.Advance(consumed);
         _unread = _unread[length..];
     }
 
-    private JsonSyntaxError? FindSyntaxError()
+    private void RejectIfTooLarge(ReadOnlySpan<byte> json, RecordPosition position)
     {
-        var error = JsonInput.FindSyntaxError(Record.Span, KeyApi.MaxAnswerDepth);
-        if (error is null)
+        // Only an exported key may be larger than a record. If the first value holds an array of records, the rest need not be read.
+        var isWrapper = _isFirstValue && json.Length > RecordSizeLimit.ForRecords.SizeBytes
+            && JsonOutline.Of(json).Exists(property => property is { ObjectCount: > 0, Name: not ("value" or "siblings") });
+        if (isWrapper || json.Length > _limit.SizeBytes)
         {
-            return null;
+            throw (isWrapper ? RecordSizeLimit.ForRecords : _limit).Exceeded(position, JsonOutline.AdviseOnWrapper(json, options));
+        }
+    }
+
+    private void RejectIfInvalid(Span<byte> json)
+    {
+        if (JsonInput.FindSyntaxError(json, KeyApi.MaxAnswerDepth) is null)
+        {
+            return;
         }
 
-        // The error's position counts only LF as a line break. The record is abandoned, so it can be changed in place.
-        var record = MemoryMarshal.AsMemory(Record).Span;
-        for (var i = 0; i < record.Length; i++)
+        // The error's position counts only LF as a line break. The text is abandoned, so it can be changed in place.
+        for (var i = 0; i < json.Length; i++)
         {
-            if (record[i] == '\r' && !record[i..].StartsWith("\r\n"u8))
+            if (json[i] == '\r' && !json[i..].StartsWith("\r\n"u8))
             {
-                record[i] = (byte)'\n';
+                json[i] = (byte)'\n';
             }
         }
 
-        return JsonInput.FindSyntaxError(record, KeyApi.MaxAnswerDepth);
+        var error = JsonInput.FindSyntaxError(json, KeyApi.MaxAnswerDepth)!;
+        throw error.Line == 1
+            ? new ImportException(Line, $"Invalid JSON at column {_column + error.Column - 1}: {error.Cause}.")
+            : new(Line + error.Line - 1, $"Invalid JSON at column {error.Column}: {error.Cause}. The record starts on line {Line}.");
     }
-
-    private ImportException Locate(JsonSyntaxError error) => error.Line == 1
-        ? new(Position.Line, $"Invalid JSON at column {_recordColumn + error.Column - 1}: {error.Cause}.")
-        : new(
-            Position.Line + error.Line - 1,
-            $"Invalid JSON at column {error.Column}: {error.Cause}. The record starts on line {Position.Line}.");
 }

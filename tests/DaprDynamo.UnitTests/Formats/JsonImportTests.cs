@@ -79,4 +79,22 @@ public sealed class JsonImportTests
         Assert.Contains("Set --key", missing.Message, StringComparison.Ordinal);
         Assert.Equal(["id", "name"], missing.KeyCandidates);
     }
+
+    [Fact]
+    public async Task End_of_the_buffer_changes_neither_a_record_nor_an_error()
+    {
+        const int BufferSizeBytes = 64 * 1024;
+        const string Valid = "{\"total\":12345,\"rows\":[{\"id\":\"é\"}]}\r\n\uFEFF{\"rows\":[{\"id\":678}]}\r\n";
+        const string Invalid = Valid + "{\"rows\":[{\"id\":NaN}]}";
+        var options = ImportRun.ById with { RecordsPath = "rows", Format = DataFormat.JsonLines };
+
+        foreach (var padding in Enumerable.Range(0, Invalid.Length + 4).Select(shift => new string(' ', BufferSizeBytes - shift)))
+        {
+            var run = await ImportRun.OfAsync(padding + Valid, options);
+            var error = await Assert.ThrowsAsync<ImportException>(() => ImportRun.OfAsync(padding + Invalid, options));
+
+            Assert.Equal([("é", 1L), ("678", 2L)], run.Entries.Select(entry => (entry.Key, (long)entry.Line!)));
+            Assert.StartsWith("Line 3: Invalid JSON at column 16: NaN and Infinity", error.Message, StringComparison.Ordinal);
+        }
+    }
 }
