@@ -7,7 +7,7 @@ namespace DaprDynamo.Backup.Files;
 /// The raw bytes of a backup file, which may come from a pipe. It looks at the first bytes to detect gzip, and remembers the last bytes,
 /// because .NET's decompressor does not report a file whose gzip trailer is cut off.
 /// </summary>
-internal sealed class BackupInput : Stream
+internal sealed class BackupInput : AsyncReadStream
 {
     private readonly Stream _input;
     private ReadOnlyMemory<byte> _unreadStart;
@@ -19,16 +19,6 @@ internal sealed class BackupInput : Stream
         _unreadStart = start;
         IsGzip = start.Span is [0x1F, 0x8B];
     }
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Whether the file is compressed. A backup that was decompressed, for example by a browser, is still valid.</summary>
     internal bool IsGzip { get; }
@@ -68,16 +58,4 @@ internal sealed class BackupInput : Stream
 
         return sizeBytes;
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 }

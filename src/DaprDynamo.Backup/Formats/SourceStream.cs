@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Files;
+
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>The bytes of a file or pipe. The stream can look ahead, and can continue with other bytes after the end.</summary>

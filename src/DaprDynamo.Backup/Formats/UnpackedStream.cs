@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Backup.Formats;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.LocalCluster.Configuration;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Commands;
 using DaprDynamo.Tool.Output;
 

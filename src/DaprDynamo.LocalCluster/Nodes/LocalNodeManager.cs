@@ -126,15 +126,8 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
 
     /// <summary>Asks a node to leave the cluster. <see cref="DepartedNodeMonitor"/> stops it once it has left.</summary>
     /// <returns>The rejection; null if the node has started to leave.</returns>
-    internal async Task<Rejection?> LeaveAsync(string id, bool isForced, CancellationToken cancellationToken)
-    {
-        if (!_isReady)
-        {
-            return StillStartingRejection;
-        }
-
-        await _changeLock.WaitAsync(cancellationToken);
-        try
+    internal Task<Rejection?> LeaveAsync(string id, bool isForced, CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
         {
             if (_running.Find(node => node.Id == id) is not { } leaver)
             {
@@ -150,24 +143,13 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             // A removed node has no partitions to transfer, and is stopped anyway.
             var isRemoved = reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed);
             return isRemoved ? null : await leaver.LeaveAsync(isForced, cancellationToken);
-        }
-        finally
-        {
-            _changeLock.Release();
-        }
-    }
+        },
+        cancellationToken);
 
     /// <summary>Stops a node without removing it from the ring, to simulate an outage. Fallback nodes take its writes.</summary>
     /// <returns>The rejection; null if the node has stopped.</returns>
-    internal async Task<Rejection?> StopAsync(string id, CancellationToken cancellationToken)
-    {
-        if (!_isReady)
-        {
-            return StillStartingRejection;
-        }
-
-        await _changeLock.WaitAsync(cancellationToken);
-        try
+    internal Task<Rejection?> StopAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
         {
             if (_running.Find(node => node.Id == id) is not { } node)
             {
@@ -183,46 +165,34 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             _stopped = _stopped.Add(node.Entry);
             await node.DisposeAsync();
             return null;
-        }
-        finally
-        {
-            _changeLock.Release();
-        }
-    }
+        },
+        cancellationToken);
 
     /// <summary>Restarts a stopped node with its existing data folder.</summary>
     /// <returns>The rejection; null if the node is running.</returns>
-    internal async Task<Rejection?> RestartAsync(string id, CancellationToken cancellationToken)
-    {
-        if (!_isReady)
+    internal Task<Rejection?> RestartAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
         {
-            return StillStartingRejection;
-        }
-
-        await _changeLock.WaitAsync(cancellationToken);
-        try
-        {
-            if (_stopped.Find(stopped => stopped.Id == id) is not { } entry)
+            try
             {
-                return Rejection.NotFound($"There is no stopped node named {id}.");
-            }
+                if (_stopped.Find(stopped => stopped.Id == id) is not { } entry)
+                {
+                    return Rejection.NotFound($"There is no stopped node named {id}.");
+                }
 
-            // List the restarted node last among its seeds. Only the first seed may bootstrap a cluster, so this node cannot create a
-            // second one.
-            var seeds = _folder!.Nodes.Where(known => known != entry).Append(entry);
-            _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
-            _stopped = _stopped.Remove(entry);
-            return null;
-        }
-        catch (StartupFailureException failure)
-        {
-            return Rejection.Conflict(failure.Message);
-        }
-        finally
-        {
-            _changeLock.Release();
-        }
-    }
+                // List the restarted node last among its seeds. Only the first seed may bootstrap a cluster, so this node cannot create a
+                // second one.
+                var seeds = _folder!.Nodes.Where(known => known != entry).Append(entry);
+                _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
+                _stopped = _stopped.Remove(entry);
+                return null;
+            }
+            catch (StartupFailureException failure)
+            {
+                return Rejection.Conflict(failure.Message);
+            }
+        },
+        cancellationToken);
 
     /// <summary>Stops a node that is no longer a member, removes it from the persisted list, and deletes its data.</summary>
     /// <exception cref="IOException">A file or folder cannot be written or deleted.</exception>
@@ -352,4 +322,23 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             or { State: LocalNodeStates.Left, Node.HasBeenMemberSinceStart: true };
 
     private static Rejection StillStartingRejection => Rejection.Conflict("The cluster is still starting. Try again when it is ready.");
+
+    /// <summary>Runs one change at a time, and none before the cluster has started.</summary>
+    private async Task<Rejection?> ChangeAsync(Func<Task<Rejection?>> change, CancellationToken cancellationToken)
+    {
+        if (!_isReady)
+        {
+            return StillStartingRejection;
+        }
+
+        await _changeLock.WaitAsync(cancellationToken);
+        try
+        {
+            return await change();
+        }
+        finally
+        {
+            _changeLock.Release();
+        }
+    }
 }

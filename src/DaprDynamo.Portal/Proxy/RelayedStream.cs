@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Files;
+
 namespace DaprDynamo.Portal.Proxy;
 
 /// <summary>
@@ -9,7 +11,8 @@ namespace DaprDynamo.Portal.Proxy;
 /// <param name="onEndedByNode">Called when the node ends the stream, disconnects or times out, before the client sees the end.</param>
 /// <param name="stopping">Cancelled when the portal stops.</param>
 /// <param name="signInEnd">Cancelled when the sign-in that opened the stream ends.</param>
-internal sealed class RelayedStream(Stream body, Action onEndedByNode, CancellationToken stopping, CancellationToken signInEnd) : Stream
+internal sealed class RelayedStream(Stream body, Action onEndedByNode, CancellationToken stopping, CancellationToken signInEnd)
+    : AsyncReadStream
 {
     private bool _hasEnded;
 
@@ -18,16 +21,6 @@ internal sealed class RelayedStream(Stream body, Action onEndedByNode, Cancellat
     /// dead stream, because browsers have no such timeout.
     /// </summary>
     internal TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(35);
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Wraps the body of a node's response in a <see cref="RelayedStream"/>.</summary>
     internal static async Task WrapAsync(
@@ -74,21 +67,6 @@ internal sealed class RelayedStream(Stream body, Action onEndedByNode, Cancellat
         }
 
         return 0;
-    }
-
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 
     protected override void Dispose(bool disposing)

@@ -42,7 +42,8 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
     /// <summary>Whether the newest moment, which the user has not chosen, has under half of its full backup's keys.</summary>
     internal bool HasShrunk { get; private set; }
 
-    /// <exception cref="ToolException">The argument selects no backup, or the backup cannot be opened.</exception>
+    /// <exception cref="ToolException">The argument is no backup, or the backup cannot be opened.</exception>
+    /// <exception cref="ArchiveException">The folder or prefix has no such state, or the user must choose one.</exception>
     internal static async Task<BackupSource> OpenAsync(
         Terminal terminal, string path, S3Settings s3, MomentOptions options, CancellationToken cancellationToken)
     {
@@ -155,7 +156,7 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
 
     private async Task<Stream> SelectAsync(CancellationToken cancellationToken)
     {
-        var selector = new MomentSelector(_store!, Location, _files, terminal.WriteMessageAsync)
+        var selector = new MomentSelector(_store!, Location, _files, terminal.WriteMessageAsync, TimeProvider.System)
         {
             SelectsOnlyChains = options.Since is not null,
         };

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
+using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Tool.Backups;
 
@@ -9,7 +10,7 @@ namespace DaprDynamo.Tool.Backups;
 /// Reads an object once, in ranges, so that a broken connection costs only one of them. The first range also gives the object's size, so a
 /// small object needs one request.
 /// </summary>
-internal sealed class S3Download : Stream
+internal sealed class S3Download : AsyncReadStream
 {
     private const int RangeSizeBytes = 4 * 1024 * 1024;
 
@@ -24,16 +25,6 @@ internal sealed class S3Download : Stream
     private string? _etag;
 
     private S3Download(IAmazonS3 s3, S3Url url) => (_s3, _url) = (s3, url);
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Fetches the first range.</summary>
     /// <param name="s3">The client, which the caller disposes of.</param>
@@ -70,18 +61,6 @@ internal sealed class S3Download : Stream
         _unread = _unread[sizeBytes..];
         return sizeBytes;
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     /// <summary>Reads the object's size from a header such as <c>bytes 0-99/100</c>. A small object may come whole, without one.</summary>
     private static long SizeOf(GetObjectResponse response) => response.ContentRange?.Split('/')[^1] switch

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Load;
 using DaprDynamo.Tool.Output;
 using Spectre.Console;

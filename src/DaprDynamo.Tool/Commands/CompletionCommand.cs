@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

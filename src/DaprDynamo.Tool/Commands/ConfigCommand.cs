@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Settings;
 using Spectre.Console;

@@ -3,7 +3,9 @@ using System.Text.Json;
 using DaprDynamo.Backup.Edits;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Arguments;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 

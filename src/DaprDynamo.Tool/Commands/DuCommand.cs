@@ -3,6 +3,8 @@ using System.Globalization;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;

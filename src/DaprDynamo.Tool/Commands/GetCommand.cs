@@ -3,6 +3,8 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Values;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using DaprDynamo.Client;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 
 namespace DaprDynamo.Tool.Commands;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Provisioning;
 using DaprDynamo.Tool.Changes;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using Spectre.Console;

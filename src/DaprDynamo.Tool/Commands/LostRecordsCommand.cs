@@ -1,7 +1,9 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 

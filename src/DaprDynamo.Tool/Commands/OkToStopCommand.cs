@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Tool.Changes;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

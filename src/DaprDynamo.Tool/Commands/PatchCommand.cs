@@ -1,5 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Client;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Tool.Changes;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;

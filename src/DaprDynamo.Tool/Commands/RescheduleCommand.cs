@@ -5,6 +5,8 @@ using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Restoring;
 using DaprDynamo.DaprState.Workflows;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 

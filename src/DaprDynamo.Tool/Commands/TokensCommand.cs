@@ -1,5 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Tool.Changes;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using Spectre.Console;
 

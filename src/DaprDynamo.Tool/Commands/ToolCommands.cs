@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.Tool.Commands;
@@ -9,9 +10,6 @@ namespace DaprDynamo.Tool.Commands;
 /// <summary>Defines the tool's command tree, and parses and runs a command line.</summary>
 internal static class ToolCommands
 {
-    /// <summary>The command that users type to run the installed tool.</summary>
-    internal const string Name = "daprdynamo";
-
     // The name of a file that exists next to the executable only if the program was installed as a .NET tool.
     private const string InstalledToolMarkerFile = "DotnetToolSettings.xml";
 
@@ -97,7 +95,7 @@ internal static class ToolCommands
             CompletionCommand.Create(set),
         ];
         Array.ForEach(commands, root.Add);
-        root.Aliases.Add(Name);
+        root.Aliases.Add(HelpText.ToolName);
 
         // Replace the default help option, whose aliases /h and /? would appear in every tab completion.
         var help = new HelpOption("--help", "-h", "-?");
@@ -132,7 +130,7 @@ internal static class ToolCommands
 
         return mistake is null
             ? parsed
-            : throw new ToolException($"{mistake} See '{PathOf(parsed.CommandResult)}--help'.", ExitCodes.BadArguments);
+            : throw new ToolException($"{mistake} See '{HelpText.PathOf(parsed.CommandResult)}--help'.", ExitCodes.BadArguments);
     }
 
     /// <summary>
@@ -141,8 +139,4 @@ internal static class ToolCommands
     /// </summary>
     private static string JoinIntoOneLine(string message) =>
         message.Replace(":\n\t", ": ", StringComparison.Ordinal).Replace("\n\t", ", ", StringComparison.Ordinal);
-
-    /// <summary>Returns the command's path with a trailing space, such as "config set "; empty for the root.</summary>
-    internal static string PathOf(CommandResult result) =>
-        result.Parent is CommandResult parent ? $"{PathOf(parent)}{result.Command.Name} " : "";
 }

@@ -5,6 +5,8 @@ using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Workflows;
+using DaprDynamo.Tool.Arguments;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Workflows;

@@ -1,7 +1,7 @@
 using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Fakes;
-using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using Xunit;
 

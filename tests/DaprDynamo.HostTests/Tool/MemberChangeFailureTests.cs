@@ -1,7 +1,7 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
-using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -56,7 +56,10 @@ public partial class LayerTests
         ],
         ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Workflows", "Components", "Telemetry"],
         ["DaprDynamo.Tool"] =
-            ["Output", "Control", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers", "Backups", "Workflows", "Commands"],
+        [
+            "Output", "Control", "Settings", "Clients", "CommandLine", "Changes", "Keys", "Load", "Transfers", "Arguments", "Backups",
+            "Workflows", "Commands",
+        ],
         ["DaprDynamo.LocalCluster"] = ["Configuration", "Nodes", "Control", "Portal", "Commands"],
         ["DaprDynamo.Testing"] = ["Hosting"],
     };

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using DaprDynamo.LocalCluster.Commands;
-using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using Xunit;
 

@@ -1,9 +1,9 @@
-using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Control;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Changes;
 
 /// <summary>Runs membership changes with a progress display. Ctrl-C stops the wait, but not the change.</summary>
 internal static class MembershipChangeExtensions

@@ -2,10 +2,11 @@ using System.CommandLine;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>The options and the error handling that the commands which transfer many keys have in common.</summary>
 internal sealed class TransferArguments

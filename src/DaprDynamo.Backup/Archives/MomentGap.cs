@@ -1,9 +1,8 @@
-using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
-/// <summary>The time between a saved moment and that of <c>--until</c>. A restore lacks its writes.</summary>
+/// <summary>The time between a saved moment and that of <c>--until</c>. A restore lacks the writes in this gap.</summary>
 /// <param name="Interval">The follower's interval; for a file that records none, the default.</param>
 internal sealed record MomentGap(DateTimeOffset Moment, TimeSpan Length, TimeSpan Interval)
 {

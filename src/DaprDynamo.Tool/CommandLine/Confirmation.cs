@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>Creates <c>--yes</c> for the commands that prompt before an irreversible action.</summary>
 internal static class Confirmation

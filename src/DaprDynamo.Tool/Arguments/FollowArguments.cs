@@ -1,8 +1,9 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Files;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>The options that make <c>backup</c> continuous.</summary>
 internal sealed class FollowArguments

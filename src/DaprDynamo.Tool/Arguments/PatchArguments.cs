@@ -2,10 +2,11 @@ using System.CommandLine;
 using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>The key, the options and the output that <c>increment</c> and <c>patch</c> share.</summary>
 internal sealed class PatchArguments

@@ -1,15 +1,14 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Changes;
 
 internal sealed record MemberReport<TResponse>(string NodeId, NodeAddress Address, TResponse Response);
 
-/// <summary>Reads a report from every member. It fails if one is missing, as a partial result would mislead.</summary>
+/// <summary>Reads a report from every member. A missing report is an error, because a partial result would mislead.</summary>
 internal static class MemberReports
 {
     private const string Advice = "To check another member, pass its ID.";

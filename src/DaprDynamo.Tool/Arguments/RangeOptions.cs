@@ -1,9 +1,10 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>The options <c>--start</c> and <c>--end</c>, which narrow a command's prefix to a range.</summary>
 internal sealed class RangeOptions

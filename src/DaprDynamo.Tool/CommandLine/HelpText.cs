@@ -1,16 +1,23 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using System.Globalization;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>Prints System.CommandLine's help with the tool's command name, followed by notes, the JSON result or the exit codes.</summary>
 /// <param name="defaultHelp">The library's help action.</param>
 internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineAction
 {
-    /// <inheritdoc/>
+    /// <summary>The command that users type to run the installed tool.</summary>
+    internal const string ToolName = "daprdynamo";
+
+    /// <summary>Returns the command's path with a trailing space, such as "config set "; empty for the root.</summary>
+    internal static string PathOf(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{PathOf(parent)}{result.Command.Name} " : "";
+
     public override int Invoke(ParseResult parseResult)
     {
         var to = parseResult.InvocationConfiguration.Output;
@@ -26,13 +33,13 @@ internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineA
         }
 
         // The library uses the executable's name, DaprDynamo.LocalCluster, but users type 'daprdynamo'.
-        to.WriteLine(text.ToString().Replace(RootCommand.ExecutableName, ToolCommands.Name, StringComparison.Ordinal).TrimEnd());
+        to.WriteLine(text.ToString().Replace(RootCommand.ExecutableName, ToolName, StringComparison.Ordinal).TrimEnd());
         if (parseResult.CommandResult.Command is CommandWithHelpFooter noted)
         {
             to.WriteLine($"\n{noted.Footer}");
         }
 
-        if (JsonResults.Describe(ToolCommands.PathOf(parseResult.CommandResult).TrimEnd()) is { } result)
+        if (JsonResults.Describe(PathOf(parseResult.CommandResult).TrimEnd()) is { } result)
         {
             to.WriteLine($"\n{result}");
         }

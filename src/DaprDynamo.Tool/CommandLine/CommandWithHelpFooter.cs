@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>A command with additional text at the end of its help. That text does not appear in the list of commands.</summary>
 /// <param name="description">The one-line description.</param>

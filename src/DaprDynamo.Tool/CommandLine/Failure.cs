@@ -3,7 +3,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>The message and exit code of a failed command.</summary>
 /// <param name="Message">The error message; null to print nothing.</param>

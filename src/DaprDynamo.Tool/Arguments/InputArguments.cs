@@ -1,8 +1,9 @@
 using System.CommandLine;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>Reads a command's input from an argument, a file or standard input.</summary>
 /// <param name="name">The argument's name, such as "value".</param>

@@ -2,7 +2,7 @@ using System.CommandLine;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>The parsed arguments and the environment of one execution of a command.</summary>
 /// <param name="Parsed">The parsed command line.</param>

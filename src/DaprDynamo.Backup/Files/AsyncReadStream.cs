@@ -1,7 +1,7 @@
-namespace DaprDynamo.Backup.Formats;
+namespace DaprDynamo.Backup.Files;
 
 /// <summary>The base of streams that can be read only forwards and only asynchronously.</summary>
-internal abstract class AsyncReadStream : Stream
+public abstract class AsyncReadStream : Stream
 {
     public override bool CanRead => true;
 

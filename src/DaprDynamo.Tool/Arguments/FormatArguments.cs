@@ -1,7 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Formats;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>Creates the options that describe the files of <c>import</c> and <c>export</c>.</summary>
 internal static class FormatArguments

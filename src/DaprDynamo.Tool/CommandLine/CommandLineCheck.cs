@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>
 /// Finds command-line mistakes that System.CommandLine accepts silently. That parser treats an unknown option as a key or a value, ignores

@@ -1,6 +1,6 @@
 using DaprDynamo.ServiceDefaults.Options;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>Suggests corrections for misspelled commands and options. System.CommandLine does that only when a parse fails.</summary>
 internal static class SpellingSuggester

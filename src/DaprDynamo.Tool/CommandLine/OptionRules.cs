@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>Validation rules for options. They run while the command line is parsed, so a rejected command sends no request.</summary>
 internal static class OptionRules

@@ -4,12 +4,13 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Arguments;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Backups;
 
 /// <summary>What <c>backup</c> has done.</summary>
 /// <param name="Location">The path or URL of the new backup, or - for standard output.</param>

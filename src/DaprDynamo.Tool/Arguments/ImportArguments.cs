@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Tool.CommandLine;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>The options of the <c>import</c> command that say how the file is read.</summary>
 internal sealed class ImportArguments

@@ -1,7 +1,4 @@
-using DaprDynamo.Backup.Archives;
-using DaprDynamo.Tool.Output;
-
-namespace DaprDynamo.Tool.Backups;
+namespace DaprDynamo.Backup.Archives;
 
 /// <summary>A state that a store can restore: a full backup, or a chain up to one of its increments.</summary>
 internal sealed record RestorePoint(BackupName Full, IncrementName? Increment = null)
@@ -12,7 +9,8 @@ internal sealed record RestorePoint(BackupName Full, IncrementName? Increment = 
 /// <summary>Selects the newest state in a folder or S3 prefix, or the last moment up to a time.</summary>
 /// <param name="location">The store's path or URL.</param>
 /// <param name="report">Shows a note or a warning.</param>
-internal sealed class MomentSelector(IBackupStore store, string location, IReadOnlyList<StoredFile> files, Func<string, Task> report)
+internal sealed class MomentSelector(
+    IBackupStore store, string location, IReadOnlyList<StoredFile> files, Func<string, Task> report, TimeProvider time)
 {
     private const int MaxListedSeries = 20;
     private const int MaxComparedBackups = 100;
@@ -29,21 +27,21 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
 
     /// <summary>Never chooses between series. After the loss of a cluster, the newest backup may be of its empty replacement.</summary>
     /// <param name="until">The latest acceptable moment; null for the newest state, even if that is of no moment.</param>
-    /// <exception cref="ToolException">There is no such state, or the user must choose one.</exception>
+    /// <exception cref="ArchiveException">There is no such state, or the user must choose one.</exception>
     internal async Task<RestorePoint> SelectAsync(DateTimeOffset? until, CancellationToken cancellationToken)
     {
         var allSeries = _backups.Select(static each => each.Name).Concat(_increments.Select(static each => each.Full))
             .Select(static name => name.Series).Distinct().ToList();
         if (allSeries.Count == 0)
         {
-            throw new ToolException($"'{location}' is no backup, and holds none with a dated name. Name a file.", ExitCodes.BadArguments);
+            throw BadRequest($"'{location}' is no backup, and holds none with a dated name. Name a file.");
         }
 
         var newest = await allSeries.ToAsyncEnumerable()
             .Select((series, token) => FindNewestAsync(series, until, token)).OfType<RestorePoint>().ToListAsync(cancellationToken);
         if (newest.Count == 0)
         {
-            throw new ToolException(await DescribeAvailableMomentsAsync(until!.Value, cancellationToken), ExitCodes.BadArguments);
+            throw BadRequest(await DescribeAvailableMomentsAsync(until!.Value, cancellationToken));
         }
 
         if (newest.Count > 1)
@@ -54,19 +52,21 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
                 await report($"  {store.LocationOf(point.FileName)}");
             }
 
-            throw new ToolException(until is null ? Advice : "Name one of these files instead of --until.", ExitCodes.BadArguments);
+            throw BadRequest(until is null ? Advice : "Name one of these files instead of --until.");
         }
 
-        if (until is { } time)
+        if (until is { } latest)
         {
-            return await FindMissingMomentAsync(newest[0], time, cancellationToken) ?? newest[0];
+            return await FindMissingMomentAsync(newest[0], latest, cancellationToken) ?? newest[0];
         }
 
         await CheckNewestAsync(newest[0]);
         return newest[0];
     }
 
-    /// <summary>Returns a missing increment that the time may select, so that it is reported instead of an older state restored.</summary>
+    private static ArchiveException BadRequest(string message) => new(message) { IsBadRequest = true };
+
+    /// <summary>Returns a missing increment that the time may select, so that the restore fails instead of using an older state.</summary>
     /// <param name="found">The last existing state up to <paramref name="until"/>.</param>
     private async Task<RestorePoint?> FindMissingMomentAsync(RestorePoint found, DateTimeOffset until, CancellationToken cancellationToken)
     {
@@ -142,21 +142,19 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
     private async Task CheckNewestAsync(RestorePoint point)
     {
         var newest = store.LocationOf(point.FileName);
-        var time = point.Increment?.Moment.UtcDateTime ?? point.Full.StartedAt;
-        if (BackupName.IsInFuture(time, TimeProvider.System) && _backups.Count + _increments.Count > 1)
+        var moment = point.Increment?.Moment.UtcDateTime ?? point.Full.StartedAt;
+        if (BackupName.IsInFuture(moment, time) && _backups.Count + _increments.Count > 1)
         {
-            throw new ToolException(
-                $"'{newest}' is dated in the future, so it may not be the newest backup. {Advice}", ExitCodes.BadArguments);
+            throw BadRequest($"'{newest}' is dated in the future, so it may not be the newest backup. {Advice}");
         }
 
         var newestFirst = _backups.SkipWhile(each => each.Name != point.Full).ToList();
         if (newestFirst.Take(MaxComparedBackups).FirstOrDefault(each => Shrinkage.IsSuspicious(each.SizeBytes, newestFirst[0].SizeBytes))
             is { } larger)
         {
-            throw new ToolException(
+            throw BadRequest(
                 $"The newest backup, '{store.LocationOf(point.Full.ToString())}', has less than half the size of "
-                + $"'{store.LocationOf(larger.Name.ToString())}'. {Advice}",
-                ExitCodes.BadArguments);
+                + $"'{store.LocationOf(larger.Name.ToString())}'. {Advice}");
         }
 
         await report($"Using the newest backup, {newest}.");

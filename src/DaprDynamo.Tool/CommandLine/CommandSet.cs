@@ -4,7 +4,7 @@ using DaprDynamo.Tool.Control;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Settings;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.CommandLine;
 
 /// <summary>Adds the shared options to commands, and turns the commands' exceptions into messages and exit codes.</summary>
 /// <param name="terminal">The streams and environment that commands use.</param>

@@ -1,4 +1,5 @@
 using DaprDynamo.Backup;
+using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
@@ -6,13 +7,14 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Keys;
-using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Arguments;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 using DaprDynamo.Tool.Transfers;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Backups;
 
 /// <summary>What <c>restore</c> has done, or would do.</summary>
 /// <param name="Result">The outcomes of the backup's keys.</param>
@@ -98,7 +100,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
         return await WriteAsync(isDryRun);
     }
 
-    /// <summary>Returns the selected keys to their saved state. It deletes last, so that a failed restore has removed nothing.</summary>
+    /// <summary>Returns the selected keys to their saved state. Deletes come last, so that a failed restore has removed nothing.</summary>
     internal async Task<RestoreOutcome> WriteAndDeleteExtraAsync(bool isDryRun, bool isConfirmed)
     {
         var extra = await KeyProgress.ShowAsync(run.Terminal, "Finding extra keys", FindExtraAsync, run.Stopping);

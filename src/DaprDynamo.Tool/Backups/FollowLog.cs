@@ -3,10 +3,11 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Following;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Backups;
 
 /// <summary>Prints what <c>backup --follow</c> saves, and its obstacles without flooding the log. Thread-safe.</summary>
 internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFollowLog
@@ -36,7 +37,7 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
 
     public Task NoteAsync(string message) => run.Terminal.WriteMessageAsync(message);
 
-    /// <summary>Prints a failure of the report only when it changes.</summary>
+    /// <summary>Reports a backup to the cluster, and prints a failure only if the previous one was different.</summary>
     public async Task ReportBackupAsync(BackupInfo file, TimeSpan age, CancellationToken cancellationToken)
     {
         var failure = await reporter.ReportIfCompleteAsync(file, age, cancellationToken);

@@ -4,9 +4,10 @@ using System.Globalization;
 using System.Text;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Arguments;
 
 /// <summary>Creates the arguments and options that several key commands share.</summary>
 internal static class KeyArguments

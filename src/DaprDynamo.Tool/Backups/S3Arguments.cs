@@ -1,8 +1,8 @@
 using System.CommandLine;
-using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 
-namespace DaprDynamo.Tool.Commands;
+namespace DaprDynamo.Tool.Backups;
 
 /// <summary>The options for a location that starts with <c>s3://</c>. Commands that only read take no encryption.</summary>
 internal sealed class S3Arguments
