@@ -26,16 +26,16 @@ public sealed record ClusterAssessment(IReadOnlyList<ClusterProblem> Reports)
     };
 
     /// <summary>What applications experience, without a final period; null if the cluster is healthy, or its outage says so.</summary>
-    public string? Effect => Level switch
+    public string? Effect => WorstEffect switch
     {
-        not (HealthLevel.Degraded or HealthLevel.AtRisk) => null,
-        _ when Has(TooFewCopies, NoMajority, RecordsLost) => "Requests fail for some keys",
-        _ when Has(NotServing, NoQuorum, SidecarUnavailable, DuplicateProcess, SecondCluster, RemovedMemberRunning) =>
-            "Requests to some nodes fail",
-        _ when !HasQuorums || Problems.Any(problem => problem is { Kind: NotReady, NodeIds.Count: 0 }) => "Requests may fail",
-        _ when Has(ClusterTimeUnknown, TransactionStuck, InvariantViolated) => "All keys are available, but some requests fail",
-        _ when Has(RequestsFailing, RequestsRejected) => "All keys are available, but requests have failed in the last minute",
-        _ => Has(RequestsSlow) ? "Reads and writes work, but some are slow" : "Reads and writes still work",
+        _ when Level is not (HealthLevel.Degraded or HealthLevel.AtRisk) => null,
+        ProblemEffect.SomeKeysFail => "Requests fail for some keys",
+        ProblemEffect.SomeNodesFail => "Requests to some nodes fail",
+        ProblemEffect.MayFail => "Requests may fail",
+        ProblemEffect.SomeRequestsFail => "All keys are available, but some requests fail",
+        ProblemEffect.RecentErrors => "All keys are available, but requests have failed in the last minute",
+        ProblemEffect.Slow => "Reads and writes work, but some are slow",
+        _ => "Reads and writes still work",
     };
 
     /// <summary>The condition of each member, including former ones.</summary>
@@ -48,6 +48,9 @@ public sealed record ClusterAssessment(IReadOnlyList<ClusterProblem> Reports)
 
     /// <summary>Whether every partition has enough available copies. The observer may know that before the nodes report it.</summary>
     private bool HasQuorums { get; init; } = true;
+
+    private ProblemEffect WorstEffect => Problems.Where(problem => problem.Severity > ProblemSeverity.Info)
+        .Select(problem => problem.Effect).Append(HasQuorums ? ProblemEffect.None : ProblemEffect.MayFail).Max();
 
     /// <summary>Assesses the cluster.</summary>
     /// <param name="reports">The result of asking each member. A member without one has yet to respond.</param>

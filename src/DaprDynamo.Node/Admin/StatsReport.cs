@@ -46,7 +46,7 @@ internal sealed class StatsReport(
             LastBackupAt = lastBackup.StartedAt,
             Problems = problems.Read(totals),
 
-            // This comes second, so that it knows every fault among the problems.
+            // Estimate the stop after reading the problems, so that the verdict knows every fault that they list.
             Stop = okToStop.EstimateStop(),
         };
     }

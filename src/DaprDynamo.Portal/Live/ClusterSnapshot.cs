@@ -21,10 +21,6 @@ public sealed record ClusterSnapshot
     public ImmutableSortedDictionary<string, NodeSnapshot> Nodes { get; init; } =
         ImmutableSortedDictionary.Create<string, NodeSnapshot>(StringComparer.Ordinal);
 
-    /// <summary>Each node's verdict, by node ID. Only the history of portals before 0.7.0 has it.</summary>
-    public ImmutableSortedDictionary<string, NodeSafety> Safety { get; init; } =
-        ImmutableSortedDictionary.Create<string, NodeSafety>(StringComparer.Ordinal);
-
     /// <summary>The node that a rolling restart expects to be out of service; null if there is none.</summary>
     public string? RestartingNodeId { get; init; }
 
@@ -76,11 +72,6 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
     /// <summary>The number of requests that the node did not trace because it samples under heavy load.</summary>
     public long UntracedRequestCount { get; init; }
 }
-
-/// <summary>A node's verdict in the history of an earlier portal.</summary>
-/// <param name="Conditions">A fingerprint of the members' states at the time of the check.</param>
-/// <param name="IsUnsupported">Whether the node's release had no check.</param>
-public sealed record NodeSafety(string Conditions, SafetyResponse Stop, bool IsUnsupported);
 
 /// <summary>Why the portal cannot refresh its snapshot.</summary>
 public enum ClusterErrorKind

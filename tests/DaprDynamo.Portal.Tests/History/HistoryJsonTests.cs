@@ -48,7 +48,7 @@ public sealed class HistoryJsonTests
 
         var written = JsonSerializer.SerializeToNode(value, type, HistoryJson.Options);
 
-        Assert.Empty(ValuesOf(WithExactStatuses(JsonNode.Parse(json))).Except(ValuesOf(written)));
+        Assert.Empty(ValuesOf(InCurrentForm(JsonNode.Parse(json))).Except(ValuesOf(written)));
     }
 
     [Fact]
@@ -127,8 +127,8 @@ public sealed class HistoryJsonTests
         }
     }
 
-    /// <summary>Moves each request's exact status to where it is stored today, in place of the approximation.</summary>
-    internal static JsonNode? WithExactStatuses(JsonNode? stored)
+    /// <summary>Moves each request's exact status, and each node's verdict on stopping, to where it is stored today.</summary>
+    internal static JsonNode? InCurrentForm(JsonNode? stored)
     {
         if (stored is JsonObject request && request["DetailedStatus"] is { } exact)
         {
@@ -136,9 +136,18 @@ public sealed class HistoryJsonTests
             request["Status"] = exact;
         }
 
+        if (stored is JsonObject cluster && cluster["Nodes"] is JsonObject nodes && cluster["Safety"] is JsonObject verdicts)
+        {
+            cluster.Remove("Safety");
+            foreach (var (nodeId, verdict) in verdicts)
+            {
+                nodes[nodeId]!["Stats"]!["Stop"] = verdict!["Stop"]!.DeepClone();
+            }
+        }
+
         foreach (var child in stored switch { JsonObject o => o.Select(each => each.Value), JsonArray items => items, _ => [] })
         {
-            WithExactStatuses(child);
+            InCurrentForm(child);
         }
 
         return stored;

@@ -69,7 +69,7 @@ public sealed class ReleasedHistoryTests
         using var json = new ZLibStream(new MemoryStream(body), CompressionMode.Decompress);
         var stored = JsonNode.Parse(json);
         var rewritten = JsonSerializer.SerializeToNode(stored.Deserialize(type, HistoryJson.Options), type, HistoryJson.Options);
-        var expected = HistoryJsonTests.WithExactStatuses(stored);
+        var expected = HistoryJsonTests.InCurrentForm(stored);
         Assert.Empty(HistoryJsonTests.ValuesOf(expected).Except(HistoryJsonTests.ValuesOf(rewritten)));
     }
 

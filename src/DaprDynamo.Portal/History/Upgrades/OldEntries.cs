@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.History.Upgrades;
@@ -14,10 +16,18 @@ internal static partial class OldEntries
     {
         if (type.Type == typeof(RequestEvent))
         {
-            // Portals up to 0.7.0 stored an approximation as the status, and the exact one in this property, which follows it.
+            // Portals up to 0.7.0 stored an approximation as the status, and the exact one in this later property.
             var exact = type.CreateJsonPropertyInfo(typeof(RequestStatus), "DetailedStatus");
             exact.Set = SetterOf(type, nameof(RequestEvent.Status));
             type.Properties.Add(exact);
+        }
+        else if (type.Type == typeof(ClusterSnapshot))
+        {
+            // Portals before 0.7.0 stored each node's verdict on stopping in this property, which follows the nodes.
+            var safety = type.CreateJsonPropertyInfo(typeof(Dictionary<string, StoredVerdict>), "Safety");
+            safety.Set = (cluster, verdicts) => SetterOf(type, nameof(ClusterSnapshot.Nodes))(
+                cluster, AddVerdicts(((ClusterSnapshot)cluster).Nodes, (Dictionary<string, StoredVerdict>)verdicts!));
+            type.Properties.Add(safety);
         }
         else if (type.Type == typeof(HealthReason))
         {
@@ -31,11 +41,17 @@ internal static partial class OldEntries
 
     private static void AddSteps(JsonTypeInfo type, HealthReason reason)
     {
-        if (reason is { Steps: null, Remedy: { } remedy })
+        if (reason.Steps is null or [])
         {
-            SetterOf(type, nameof(reason.Steps))(reason, ParseRemedy(remedy));
+            SetterOf(type, nameof(reason.Steps))(reason, ParseRemedy(reason.Remedy));
         }
     }
+
+    private static ImmutableSortedDictionary<string, NodeSnapshot> AddVerdicts(
+        ImmutableSortedDictionary<string, NodeSnapshot> nodes, Dictionary<string, StoredVerdict> verdicts) => nodes.SetItems(
+        from node in nodes
+        where node.Value.Stats is { Stop: null } && verdicts.ContainsKey(node.Key)
+        select KeyValuePair.Create(node.Key, node.Value with { Stats = node.Value.Stats! with { Stop = verdicts[node.Key].Stop } }));
 
     /// <summary>Before 0.7.0, a problem had only its remedy and its kind.</summary>
     private static void AddStepsAndCondition(JsonTypeInfo type, ClusterProblem problem)
@@ -75,4 +91,6 @@ internal static partial class OldEntries
 
     [GeneratedRegex("(?<=')daprdynamo [^']*(?=')")]
     private static partial Regex QuotedCommand();
+
+    private sealed record StoredVerdict(SafetyResponse Stop);
 }

@@ -16,10 +16,10 @@ public enum ReasonKind
     /// <summary>A node or its disk does not work now.</summary>
     Fault,
 
-    /// <summary>Requests have failed repeatedly. Only the history of earlier portals has it.</summary>
+    /// <summary>Requests have failed repeatedly. Only earlier portals stored this kind.</summary>
     Failures,
 
-    /// <summary>Requests were rejected repeatedly. Only the history of earlier portals has it.</summary>
+    /// <summary>Requests were rejected repeatedly. Only earlier portals stored this kind.</summary>
     Rejections,
 }
 
@@ -31,8 +31,8 @@ public sealed record HealthReason(string Text, string Href)
     /// <summary>What the operator should do, as sentences; null if nothing is needed.</summary>
     public string? Remedy { get; init; }
 
-    /// <summary>The <see cref="Remedy"/> as steps; null if there is none.</summary>
-    public IReadOnlyList<RemedyStep>? Steps { get; init; }
+    /// <summary>The <see cref="Remedy"/> as steps.</summary>
+    public IReadOnlyList<RemedyStep> Steps { get; init; } = [];
 
     /// <summary>Whether the reason is part of an incident.</summary>
     public ReasonKind Kind { get; init; }
@@ -57,7 +57,7 @@ public sealed record HealthReason(string Text, string Href)
 /// <summary>A kind of request that does not work as clients expect.</summary>
 /// <param name="Headline">What fails and where, without a final period.</param>
 /// <param name="Detail">The affected requests, as sentences.</param>
-/// <param name="Evidence">What they lack; null in the history of earlier portals, where the detail includes it.</param>
+/// <param name="Evidence">What the requests lack; null in the history of earlier portals, where the detail includes it.</param>
 public sealed record Impact(string Headline, string Detail, string? Evidence = null);
 
 /// <summary>
@@ -83,7 +83,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     [JsonPropertyName("ConditionalWriteOutages")]
     public IReadOnlyList<Impact> Impacts { get; init; } = [];
 
-    /// <summary>What this was derived from; null after it was read from the history.</summary>
+    /// <summary>The source of this health; null in a snapshot from the history.</summary>
     internal ClusterAssessment? Assessment { get; init; }
 
     /// <summary>Merges the nodes' problems; returns null while the cluster may be healthy, but a node has yet to respond.</summary>
@@ -118,18 +118,15 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         new HealthReason(error.TrimEnd('.'), ClusterPagePath) { Kind = ReasonKind.Fault, Impact = "Applications are not affected." }
             .WithRemedy("Set it to the nodes' Dynamo:ClusterToken, and restart the portal.");
 
-    /// <summary>Whether a problem is the consequence of others in the list, whose remedies mend it too.</summary>
-    private static bool IsImpact(MergedProblem problem) => problem is
-    {
-        Kind: ClusterProblemKinds.NoQuorum or ClusterProblemKinds.TooFewCopies or ClusterProblemKinds.NoMajority, NodeIds.Count: 0,
-    };
+    private static bool IsImpact(MergedProblem problem) => problem.GetRole() == ProblemRole.Consequence && problem.NodeIds.Count == 0;
 
     private static HealthReason ToReason(MergedProblem problem, ClusterSnapshot cluster, RecentErrors errors)
     {
         var callers = problem.Kind == ClusterProblemKinds.RequestsRejected ? errors.DescribeRejections() : null;
+        var isFault = problem.Severity == ProblemSeverity.Outage || problem.GetRole() == ProblemRole.Fault;
         var reason = new HealthReason(problem.FormatHeadline(), HrefOf(problem))
         {
-            Kind = IsFault(problem) ? ReasonKind.Fault : ReasonKind.Notice,
+            Kind = isFault ? ReasonKind.Fault : ReasonKind.Notice,
             NodeIds = problem.Kind == ClusterAssessment.UnreachableKind ? [.. cluster.Nodes.Keys] : problem.NodeIds,
             ProblemKind = problem.Kind,
             Severity = problem.Severity,
@@ -148,13 +145,10 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         };
     }
 
-    private static bool IsFault(MergedProblem problem) => problem.Severity == ProblemSeverity.Outage
-        || problem.Kind is ClusterProblemKinds.MemberDown or ClusterProblemKinds.DiskFull or ClusterProblemKinds.DiskFaulty;
-
-    private static string HrefOf(MergedProblem problem) => problem switch
+    private static string HrefOf(MergedProblem problem) => (problem.GetRole(), problem.NodeIds) switch
     {
-        { Kind: ClusterProblemKinds.RequestsFailing or ClusterProblemKinds.RequestsRejected } => "traces?failures=1",
-        { Kind: not ClusterProblemKinds.RecordsLost, NodeIds: [var nodeId] } => HealthWording.PathOf(nodeId),
+        (ProblemRole.Errors, _) => "traces?failures=1",
+        (not ProblemRole.DataLoss, [var nodeId]) => HealthWording.PathOf(nodeId),
         _ => ClusterPagePath,
     };
 }

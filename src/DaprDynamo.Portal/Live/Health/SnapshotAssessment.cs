@@ -22,11 +22,7 @@ internal static class SnapshotAssessment
         var reports = cluster.Nodes.Where(node => node.Value.Feed != FeedState.Connecting).Select(node => node.Value switch
         {
             { Feed: FeedState.Lost } lost => HealthReport.Down(node.Key, lost.Failure, lost.Error),
-            { Stats: { } stats } live => HealthReport.Of(node.Key, stats) with
-            {
-                IsStale = live.IsStale,
-                Stop = stats.Stop ?? cluster.Safety.GetValueOrDefault(node.Key)?.Stop,
-            },
+            { Stats: { } stats } live => HealthReport.Of(node.Key, stats) with { IsStale = live.IsStale, Stop = stats.Stop },
             _ => new(node.Key),
         });
         var error = cluster.ErrorKind == ClusterErrorKind.NotServing ? null : cluster.Error;
