@@ -101,16 +101,8 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
     private async Task<KeyResponse> SendOrThrowIfUnavailableAsync(KeyRequest request, CancellationToken cancellationToken)
     {
         var response = await connection.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        if (response.ProblemType is not
-            (ProblemTypes.QuorumNotReached or ProblemTypes.NoMajority or ProblemTypes.Unreachable or ProblemTypes.OutcomeUnknown))
-        {
-            return response;
-        }
-
-        using (response)
-        {
-            throw response.ToException();
-        }
+        return response.ThrowUnless(response.ProblemType is not
+            (ProblemTypes.QuorumNotReached or ProblemTypes.NoMajority or ProblemTypes.Unreachable or ProblemTypes.OutcomeUnknown));
     }
 
     /// <summary>

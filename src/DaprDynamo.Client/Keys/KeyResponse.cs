@@ -180,6 +180,20 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>Returns the result for a key that has no value.</summary>
     internal Versioned<T> ToEmptyResult<T>() => new([], null, Coordinator);
 
+    /// <summary>Returns this response if the caller expects it. Otherwise disposes of it, and throws its exception.</summary>
+    internal KeyResponse ThrowUnless(bool isExpected)
+    {
+        if (isExpected)
+        {
+            return this;
+        }
+
+        using (this)
+        {
+            throw ToException();
+        }
+    }
+
     /// <summary>Creates the exception for a response that is an error, or is not what the caller expected.</summary>
     internal DaprDynamoException ToException()
     {

@@ -159,14 +159,6 @@ internal sealed class RangeReader
         _store.Telemetry.ObserveAsync("List", _range.Prefix, async () =>
         {
             var response = await _store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-            if (response.Status == HttpStatusCode.OK)
-            {
-                return response;
-            }
-
-            using (response)
-            {
-                throw response.ToException();
-            }
+            return response.ThrowUnless(response.Status == HttpStatusCode.OK);
         });
 }

@@ -137,14 +137,6 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     private async Task<KeyResponse> SendAsync(KeyRequest request, CancellationToken cancellationToken)
     {
         var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        if (response.Verdict.Kind == VerdictKind.Result)
-        {
-            return response;
-        }
-
-        using (response)
-        {
-            throw response.ToException();
-        }
+        return response.ThrowUnless(response.Verdict.Kind == VerdictKind.Result);
     }
 }

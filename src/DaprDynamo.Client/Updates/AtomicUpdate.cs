@@ -75,15 +75,7 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         try
         {
             var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-            if (response.Verdict.Kind == VerdictKind.Result)
-            {
-                return response;
-            }
-
-            using (response)
-            {
-                throw response.ToException();
-            }
+            return response.ThrowUnless(response.Verdict.Kind == VerdictKind.Result);
         }
         catch (DaprDynamoException failure) when (failure is { ProblemType: ProblemTypes.NoMajority, Outcome: OperationOutcome.NotApplied })
         {

@@ -4,7 +4,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// The request header in which a client sends its version, so that a newer node can choose a response that the client can read. The header
 /// is optional.
 /// </summary>
-public static class ClientVersion
+internal static class ClientVersion
 {
     /// <summary>The name of the header. Dapr sidecars and the portal's proxy forward it unchanged.</summary>
     public const string HeaderName = "X-Dynamo-Client-Version";

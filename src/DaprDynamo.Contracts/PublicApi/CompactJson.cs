@@ -8,7 +8,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// Copies a JSON value without insignificant white space, preserving the original number formats and escapes. Values are stored, measured
 /// and sent in this form.
 /// </summary>
-public static class CompactJson
+internal static class CompactJson
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxAnswerDepth };
 

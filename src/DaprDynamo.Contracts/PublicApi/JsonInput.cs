@@ -6,7 +6,7 @@ using System.Text.Unicode;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>Prepares JSON that a person wrote or saved: converts it to UTF-8, and explains why it is invalid.</summary>
-public static class JsonInput
+internal static class JsonInput
 {
     /// <summary>
     /// Removes a byte order mark, and converts UTF-16 and UTF-32 to UTF-8. Without a mark, the encoding is detected from the zero bytes of

@@ -7,7 +7,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// Enforces the size limit of a value: 1 MiB of JSON, or 1 MiB of binary data. Base64 adds a third to binary data, so a value that consists
 /// almost entirely of one base64 data URL (RFC 2397) is measured by its decoded size.
 /// </summary>
-public static class ValueSize
+internal static class ValueSize
 {
     /// <summary>
     /// The maximum size of the parts of a binary value that are not base64 text: the data URL's header and any surrounding JSON.
