@@ -150,8 +150,9 @@ public sealed class KeyService
     }
 
     /// <inheritdoc cref="FilterTurns.ApplyAsync"/>
-    public Task<List<OperationResult>> ApplyFilterAsync(IReadOnlyList<OperationResult> reads, ValueFilter filter, Deadline deadline) =>
-        _filterTurns.ApplyAsync(reads, filter, deadline);
+    public Task<List<OperationResult>> ApplyFilterAsync(
+        IReadOnlyList<OperationResult> reads, ValueFilter filter, Deadline deadline, CancellationToken cancellationToken) =>
+        _filterTurns.ApplyAsync(reads, filter, deadline, cancellationToken);
 
     /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>

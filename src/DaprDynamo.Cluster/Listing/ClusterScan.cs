@@ -236,7 +236,7 @@ internal sealed class ClusterScan(
             {
                 var (key, _) = found[next];
                 var result = await ReadListedKeyAsync(view, key.Key, consistency, deadline, cancellationToken);
-                result = filter is null ? result : (await turns.ApplyAsync([result], filter, deadline))[0];
+                result = filter is null ? result : (await turns.ApplyAsync([result], filter, deadline, cancellationToken))[0];
                 resolved[next] = result.Status switch
                 {
                     OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), null),

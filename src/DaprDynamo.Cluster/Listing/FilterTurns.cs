@@ -31,20 +31,25 @@ internal sealed class FilterTurns(TimeProvider time)
         }
     }
 
+    /// <param name="cancellationToken">Checked when the turn begins. An evaluation that has begun keeps its turn until it ends.</param>
     /// <returns>Null if the deadline has passed before the turn began.</returns>
-    internal Task<T[]?> RunAsync<T>(Func<ValueTask<T[]>> evaluate, Deadline deadline) => _turns.RunAsync(async () =>
-    {
-        await Task.Yield();
-        return deadline.HasPassed(time) ? null : await evaluate();
-    });
+    internal Task<T[]?> RunAsync<T>(Func<ValueTask<T[]>> evaluate, Deadline deadline, CancellationToken cancellationToken) =>
+        _turns.RunAsync(async () =>
+        {
+            await Task.Yield();
+            cancellationToken.ThrowIfCancellationRequested();
+            return deadline.HasPassed(time) ? null : await evaluate();
+        });
 
     /// <summary>Makes the reads without a matching value "not found", and those that get no turn in time "overloaded".</summary>
-    internal async Task<List<OperationResult>> ApplyAsync(IReadOnlyList<OperationResult> reads, ValueFilter filter, Deadline deadline)
+    internal async Task<List<OperationResult>> ApplyAsync(
+        IReadOnlyList<OperationResult> reads, ValueFilter filter, Deadline deadline, CancellationToken cancellationToken)
     {
         List<OperationResult> results = [];
         foreach (var part in Split(reads, filter, static read => read.Versions.ValuesSizeBytes))
         {
-            var matches = await RunAsync<bool>(() => new([.. part.Select(read => filter.Matches(read.Versions))]), deadline);
+            var matches = await RunAsync<bool>(
+                () => new([.. part.Select(read => filter.Matches(read.Versions))]), deadline, cancellationToken);
             results.AddRange(part.Select((read, i) => read.Status != OperationStatus.Found || matches?[i] == true
                 ? read
                 : read with { Status = matches is null ? OperationStatus.Overloaded : OperationStatus.NotFound }));

@@ -98,8 +98,7 @@ internal sealed class KeyLister(
             foreach (var part in FilterTurns.Split(candidates.Keys, filter, static listed => listed.SizeBytes))
             {
                 var keys = part.ConvertAll(static listed => listed.Key);
-                cancellationToken.ThrowIfCancellationRequested();
-                if (await turns.RunAsync(() => records.MatchAsync(keys, filter), NextDeadline()) is not { } matches)
+                if (await turns.RunAsync(() => records.MatchAsync(keys, filter), NextDeadline(), cancellationToken) is not { } matches)
                 {
                     return EndEarly(TimedOut);
                 }

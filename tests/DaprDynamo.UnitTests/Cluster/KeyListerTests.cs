@@ -114,10 +114,35 @@ public sealed class KeyListerTests : IAsyncDisposable
     {
         using var isCaller = new ThreadLocal<bool> { Value = true };
 
-        var turn = new FilterTurns(_time).RunAsync<bool>(() => new([isCaller.Value]), Deadline.Never);
+        var turn = new FilterTurns(_time).RunAsync<bool>(() => new([isCaller.Value]), Deadline.Never, CancellationToken.None);
         isCaller.Value = false;
 
         Assert.False(Assert.Single((await turn)!));
+    }
+
+    [Fact]
+    public async Task Cancelled_filter_keeps_a_turn_that_has_begun_and_skips_one_that_has_not()
+    {
+        var turns = new FilterTurns(_time);
+        using var disconnected = new CancellationTokenSource();
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var costly = new TaskCompletionSource<bool[]>();
+        var running = turns.RunAsync(EvaluateAsync, Deadline.Never, disconnected.Token);
+        var queued = turns.RunAsync<bool>(() => throw new InvalidOperationException("Evaluated."), Deadline.Never, disconnected.Token);
+        await begun.Task;
+
+        await disconnected.CancelAsync();
+
+        Assert.False(running.IsCompleted || queued.IsCompleted);
+        costly.SetResult([true]);
+        Assert.True(Assert.Single((await running)!));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queued);
+
+        ValueTask<bool[]> EvaluateAsync()
+        {
+            begun.SetResult();
+            return new(costly.Task);
+        }
     }
 
     [Theory]
@@ -132,10 +157,10 @@ public sealed class KeyListerTests : IAsyncDisposable
         var request = new ListKeys([0, 1, 2, 3], default, 10);
         OperationResult[] reads = [await StoreAsync("1"), await StoreAsync("2"), new(OperationStatus.Failed, "n", OperationEffect.None)];
         var costly = new TaskCompletionSource<bool[]>();
-        var busy = turns.RunAsync<bool>(() => new(costly.Task), Deadline.Never);
+        var busy = turns.RunAsync<bool>(() => new(costly.Task), Deadline.Never, CancellationToken.None);
 
         var onReplica = lister.ListAsync(request with { Filter = filter }, deadline, CancellationToken.None);
-        var onCoordinator = turns.ApplyAsync(reads, filter, deadline);
+        var onCoordinator = turns.ApplyAsync(reads, filter, deadline, CancellationToken.None);
         var plain = await lister.ListAsync(request, deadline, CancellationToken.None);
 
         Assert.Equal(2, Assert.IsType<KeysListed>(plain).Keys.Length);

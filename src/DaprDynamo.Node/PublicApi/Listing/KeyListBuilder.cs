@@ -235,7 +235,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         if (page.Coverage is not { } coverage)
         {
             var found = await service.ReadListedAsync(keys, request.Consistency, KeyApi.MaxPageSizeBytes, page.Deadline, cancellationToken);
-            return request.Filter is { } filter ? await service.ApplyFilterAsync(found, filter, page.Deadline) : found;
+            return request.Filter is { } filter ? await service.ApplyFilterAsync(found, filter, page.Deadline, cancellationToken) : found;
         }
 
         var reads = await service.ReadManyFromAllReplicasAsync(
