@@ -37,6 +37,10 @@ internal static class ExceptionFactory
     {
         HttpStatusCode.TooManyRequests => new DaprDynamoOverloadedException(detail, response.StatusCode, RetryAfterOf(response)),
         HttpStatusCode.Unauthorized => new DaprDynamoUnauthorizedException(detail),
+
+        // The store's web server sends these two without a body too.
+        HttpStatusCode.RequestUriTooLong or HttpStatusCode.RequestHeaderFieldsTooLarge =>
+            new DaprDynamoRequestException($"The URL or a header, such as the token, is too long. {detail}", response.StatusCode),
         _ => new DaprDynamoUnavailableException(detail, response.StatusCode),
     };
 

@@ -114,6 +114,17 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
+    public async Task Token_that_exceeds_the_limit_of_the_headers_throws_a_request_exception()
+    {
+        using var http = new HttpClient();
+        var options = LongTimeouts.Client with { BaseAddress = store.Address, BearerToken = new('t', 100_000) };
+
+        var error = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => new DaprDynamoClient(http, options).GetAsync<int>("key"));
+
+        Assert.Equal(HttpStatusCode.RequestHeaderFieldsTooLarge, error.Status);
+    }
+
+    [Fact]
     public async Task Failed_quorum_throws_with_the_needed_and_received_response_counts()
     {
         var client = ClientWithResponse(
