@@ -47,7 +47,11 @@ internal sealed class ComponentSocket : IDisposable
         try
         {
             CreateFolderIfMissing(folder);
-            RejectFolderOfAnotherUser(folder);
+            if (OperatingSystem.IsLinux())
+            {
+                RejectFolderOfAnotherUser(folder);
+            }
+
             folderLock = Posix.TryLockFolder(folder) ?? throw new IOException("Another state store is using this folder");
             DeleteIfStale(path);
             return new(path, folderLock, Listen(path, group));
@@ -77,21 +81,24 @@ internal sealed class ComponentSocket : IDisposable
     }
 
     /// <summary>
-    /// Any user can be the first to create the folder in a place such as <c>/tmp</c>, and could then replace the socket to receive the
-    /// sidecars' tokens and state. Elsewhere, an administrator has chosen the folder's owner.
+    /// Any user can be the first to create a folder in a place such as <c>/tmp</c>, and could then replace a socket below it to receive the
+    /// sidecars' tokens and state. Elsewhere, an administrator has chosen the owners.
     /// </summary>
-    private static void RejectFolderOfAnotherUser(string folder)
+    [SupportedOSPlatform("linux")]
+    private static void RejectFolderOfAnotherUser(string path)
     {
-        var isInPublicPlace = Directory.GetParent(folder)?.UnixFileMode.HasFlag(UnixFileMode.OtherWrite) == true;
-        if (!isInPublicPlace || !OperatingSystem.IsLinux())
+        for (var folder = new DirectoryInfo(Path.TrimEndingDirectorySeparator(path)); folder.Parent is { } parent; folder = parent)
         {
-            return;
-        }
+            var owner = Posix.OwnerOf(folder.FullName);
+            if (parent.UnixFileMode.HasFlag(UnixFileMode.OtherWrite) && owner != Posix.CurrentUserId && owner != Posix.RootUserId)
+            {
+                throw new UnauthorizedAccessException($"{folder.FullName} belongs to another user. Delete it, or use another folder");
+            }
 
-        var owner = Posix.OwnerOf(folder);
-        if (owner != Posix.CurrentUserId && owner != Posix.RootUserId)
-        {
-            throw new UnauthorizedAccessException("Its folder belongs to another user. Delete it, or use another sockets folder");
+            if (folder.ResolveLinkTarget(returnFinalTarget: false) is { } target)
+            {
+                RejectFolderOfAnotherUser(target.FullName);
+            }
         }
     }
 

@@ -40,18 +40,21 @@ public sealed class ComponentSocketTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Folder_of_another_user_is_rejected_only_where_anyone_can_create_it(bool isParentPublic)
+    [InlineData("sockets", true)]
+    [InlineData("sockets/below", true)]
+    [InlineData("link/below", true)]
+    [InlineData("link/below", false)]
+    public async Task Folder_of_another_user_is_rejected_only_where_anyone_can_create_it(string path, bool isParentPublic)
     {
         Needs.LinuxRoot("it gives a folder to another user");
         var folder = Directory.CreateDirectory(Path.Combine(_folder.Path, "sockets")).FullName;
         await using var chown = ChildProcess.StartProgram("chown", "chown", ["65534", folder], _folder.Path);
         Assert.Equal(0, await chown.WaitForExitAsync());
+        Directory.CreateSymbolicLink(Path.Combine(_folder.Path, "link"), folder + "/");
         var publicAccess = UnixFileMode.OtherWrite | UnixFileMode.StickyBit;
         File.SetUnixFileMode(_folder.Path, OwnerAccess | UnixFileMode.UserExecute | (isParentPublic ? publicAccess : UnixFileMode.None));
 
-        var failure = Record.Exception(() => ComponentSocket.Open(Path.Combine(folder, "daprdynamo.sock"), group: null).Dispose());
+        var failure = Record.Exception(() => ComponentSocket.Open(Path.Combine(_folder.Path, path, "s.sock"), group: null).Dispose());
 
         Assert.Equal(isParentPublic ? typeof(StartupFailureException) : null, failure?.GetType());
     }
