@@ -53,8 +53,14 @@ public static partial class SectionBinding
             : FindErrorsInSetting(named, typeof(T)).FirstOrDefault();
     }
 
-    internal static string DescribeUnknownSetting(string path, IEnumerable<string> knownNames) => $"unknown setting '{path}' "
-        + $"(did you mean '{knownNames.MinBy(name => EditDistance.Between(ConfigurationPath.GetSectionKey(path), name))}'?)";
+    internal static string DescribeUnknownSetting(string path, IEnumerable<string> knownNames)
+    {
+        var typed = ConfigurationPath.GetSectionKey(path);
+        var similar = knownNames.Where(name => 2 * EditDistance.Between(typed, name) <= Math.Max(typed.Length, name.Length));
+        return similar.MinBy(name => EditDistance.Between(typed, name)) is { } nearest
+            ? $"unknown setting '{path}' (did you mean '{nearest}'?)"
+            : $"unknown setting '{path}'";
+    }
 
     private static IEnumerable<string> FindErrorsInSection(IConfigurationSection section, Type options)
     {

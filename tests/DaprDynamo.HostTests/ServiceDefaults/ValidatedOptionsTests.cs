@@ -72,6 +72,10 @@ public sealed class ValidatedOptionsTests
     public void Misspelt_setting_suggests_the_nearest_known_one() =>
         Assert.Equal("unknown setting 'Node:WirteQuorm' (did you mean 'WriteQuorum'?)", Failure(("Node:WirteQuorm", "2")));
 
+    [Fact]
+    public void Setting_that_resembles_no_known_one_gets_no_suggestion() =>
+        Assert.Equal("unknown setting 'Node:RenewGeneration'", Failure(("Node:RenewGeneration", "true")));
+
     [Theory]
     [InlineData("Node:Seeds", "'Node:Seeds' is a list: set 'Node:Seeds:0' for its first value")]
     [InlineData("Node:Replicas:0", "'Node:Replicas' is a single value, not a section")]
