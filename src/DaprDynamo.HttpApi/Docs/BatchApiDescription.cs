@@ -46,7 +46,6 @@ internal static class BatchApiDescription
             new(413, "The body exceeds 4 MiB, or a transaction exceeds its limits; nothing was changed"),
             new(415, "The body is not JSON"),
             new(422, "The idempotency key was already used for a different transaction or write; nothing was changed"),
-            new(431, "The headers are too large", Schema: null),
             new(503, "Overloaded, still starting, or a transaction was too late or had no majority; nothing was changed"),
             new(504, "The outcome of a transaction is unknown; retry it with the same idempotency key"),
             new(507, "The disk is full, and the transaction has changed nothing"),

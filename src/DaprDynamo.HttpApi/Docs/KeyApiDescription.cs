@@ -16,7 +16,6 @@ public static class KeyApiDescription
     private static readonly ApiResponse[] SingleKeyErrors =
     [
         new(400, "Invalid key, parameter, header, clock or body, or an option that this operation does not take"),
-        new(431, "The headers are too large", Schema: null),
         new(
             503,
             "The node is overloaded or still starting, or a linearizable operation was too late or could not reach a majority of the "

@@ -48,7 +48,7 @@ public abstract class OpenApiContract(IApiUnderTest target, ITestOutputHelper ou
         foreach (var operation in await ReadOperationsAsync())
         {
             var responses = operation.Json.GetProperty("responses").EnumerateObject();
-            foreach (var response in responses.Where(response => response.Name is not ("204" or "304" or "431")))
+            foreach (var response in responses.Where(response => response.Name is not ("204" or "304")))
             {
                 var types = response.Value.GetProperty("content").EnumerateObject().ToLookup(type => type.Name == "text/event-stream");
                 Assert.Equal(operation is { Verb: "get", Path: "/v1" } && response.Name == "200", types.Contains(true));
