@@ -3,7 +3,7 @@ using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
 
 namespace DaprDynamo.HttpApi.Health;
 
-/// <summary>What applications experience because of a problem, mildest first.</summary>
+/// <summary>The effect of a problem on requests, in ascending order of severity.</summary>
 internal enum ProblemEffect { None, Slow, RecentErrors, SomeRequestsFail, MayFail, SomeNodesFail, SomeKeysFail }
 
 /// <summary>How displays treat a problem.</summary>
