@@ -12,6 +12,13 @@ internal static class CacheKeys
 {
     private const string HashedKeyPrefix = "sha256/";
 
+    /// <summary>Returns a cache's own prefix. The encoding removes slashes and colons, so none begins with another.</summary>
+    /// <param name="application">The name of the application.</param>
+    /// <param name="serviceKey">Empty for the default cache.</param>
+    internal static string DefaultPrefixOf(string application, string serviceKey) => serviceKey.Length == 0
+        ? $"cache/{Uri.EscapeDataString(application)}/"
+        : $"cache/{Uri.EscapeDataString(application)}:{Uri.EscapeDataString(serviceKey)}/";
+
     /// <summary>
     /// Returns the store key for a cache key: the prefix followed by the cache key or, if that would be too long for the store, by the
     /// cache key's SHA-256 hash.

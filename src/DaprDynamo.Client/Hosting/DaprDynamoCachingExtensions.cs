@@ -1,3 +1,4 @@
+using System.Reflection;
 using DaprDynamo.Client.Caching;
 using DaprDynamo.Client.Keys;
 using Microsoft.AspNetCore.DataProtection;
@@ -5,6 +6,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Client;
@@ -39,8 +41,7 @@ public static class DaprDynamoCachingExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         AddCacheServices(services, Options.DefaultName, configure);
-        return services.AddSingleton<IDistributedCache>(
-            static provider => CreateCache(provider, provider.GetRequiredService<IOptions<DaprDynamoCacheOptions>>().Value));
+        return services.AddSingleton<IDistributedCache>(static provider => CreateCache(provider, Options.DefaultName));
     }
 
     /// <summary>
@@ -49,7 +50,7 @@ public static class DaprDynamoCachingExtensions
     /// <see cref="AddDaprDynamoCache"/>.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="key">The service key of the cache. The default key prefix is <c>caches/{key}/</c>, with the key URL-encoded.</param>
+    /// <param name="key">The service key of the cache, which is also part of its default key prefix.</param>
     /// <param name="configure">
     /// An optional callback that sets the key prefix and selects the client. Caches with the same prefix and cluster share their entries.
     /// </param>
@@ -65,11 +66,8 @@ public static class DaprDynamoCachingExtensions
                 $"An IDistributedCache is already registered under the key '{key}'. Register each cache under a different key.");
         }
 
-        // The prefix is outside that of the default cache, and the encoding removes slashes, so no cache can name another's entry.
-        services.Configure<DaprDynamoCacheOptions>(key, options => options.KeyPrefix = $"caches/{Uri.EscapeDataString(key)}/");
         AddCacheServices(services, key, configure);
-        return services.AddKeyedSingleton<IDistributedCache>(
-            key, (provider, _) => CreateCache(provider, provider.GetRequiredService<IOptionsMonitor<DaprDynamoCacheOptions>>().Get(key)));
+        return services.AddKeyedSingleton<IDistributedCache>(key, (provider, _) => CreateCache(provider, key));
     }
 
     /// <summary>
@@ -105,8 +103,13 @@ public static class DaprDynamoCachingExtensions
         services.TryAddSingleton(TimeProvider.System);
     }
 
-    private static DaprDynamoCache CreateCache(IServiceProvider provider, DaprDynamoCacheOptions options) =>
-        new(ResolveClient(provider, options.ClientKey), options.KeyPrefix, provider.GetRequiredService<TimeProvider>());
+    private static DaprDynamoCache CreateCache(IServiceProvider provider, string name)
+    {
+        var options = provider.GetRequiredService<IOptionsMonitor<DaprDynamoCacheOptions>>().Get(name);
+        var application = provider.GetService<IHostEnvironment>()?.ApplicationName ?? Assembly.GetEntryAssembly()?.GetName().Name ?? "";
+        var prefix = options.KeyPrefix ?? CacheKeys.DefaultPrefixOf(application, name);
+        return new(ResolveClient(provider, options.ClientKey), prefix, provider.GetRequiredService<TimeProvider>());
+    }
 
     private static DaprDynamoClient ResolveClient(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<DaprDynamoClient>() : provider.GetRequiredKeyedService<DaprDynamoClient>(key);

@@ -12,7 +12,7 @@ public sealed class DistributedCacheTests(CacheStore store) : IClassFixture<Cach
 {
     private const int MaxSizeBytes = 1024 * 1024;
 
-    private readonly IDistributedCache _cache = store.Cache();
+    private readonly IDistributedCache _cache = store.Cache(options => options.KeyPrefix = "cache/");
 
     [Theory]
     [InlineData(0)]

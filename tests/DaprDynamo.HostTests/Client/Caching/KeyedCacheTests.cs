@@ -2,6 +2,8 @@ using DaprDynamo.Client;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client.Caching;
@@ -48,6 +50,26 @@ public sealed class KeyedCacheTests(CacheStore store) : IClassFixture<CacheStore
         Assert.Null(await unkeyed.GetAsync("a/b/apart"));
 
         IDistributedCache Keyed(string key) => application.GetRequiredKeyedService<IDistributedCache>(key);
+    }
+
+    [Fact]
+    public async Task Applications_without_a_prefix_share_entries_only_with_their_own_instances()
+    {
+        var (shop, secondShop, blog) = (Start("Shop"), Start("Shop"), Start("Shop/blog"));
+
+        await shop.GetRequiredService<IDistributedCache>().SetAsync("blog/user", [1]);
+        await shop.GetRequiredKeyedService<IDistributedCache>("a").SetAsync("user", [2]);
+
+        Assert.Null(await blog.GetRequiredService<IDistributedCache>().GetAsync("user"));
+        Assert.Null(await blog.GetRequiredService<IDistributedCache>().GetAsync("blog/user"));
+        Assert.Null(await blog.GetRequiredKeyedService<IDistributedCache>("a").GetAsync("user"));
+        Assert.Equal([1], await secondShop.GetRequiredService<IDistributedCache>().GetAsync("blog/user"));
+        Assert.Equal(["cache/Shop/blog/user", "cache/Shop:a/user"], await store.Client().ListAsync("cache/Shop").ToListAsync());
+
+        IServiceProvider Start(string name) => store.Application(services => services
+            .AddSingleton<IHostEnvironment>(new HostingEnvironment { ApplicationName = name })
+            .AddDaprDynamoCache()
+            .AddKeyedDaprDynamoCache("a"));
     }
 
     [Fact]
