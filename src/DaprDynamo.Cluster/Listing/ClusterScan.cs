@@ -167,6 +167,7 @@ internal sealed class ClusterScan(
                 {
                     uncertain = uncertain.Add(view.Settings.Space.PartitionOf(key!.Value.Key));
                     isTimeUnknown |= failure.IsClusterTimeUnknown;
+                    pages.IsOverloaded |= failure.Status == OperationStatus.Overloaded;
                 }
             }
         }
@@ -178,6 +179,7 @@ internal sealed class ClusterScan(
         {
             PartitionsBelowReadQuorum = [.. uncertain],
             IsClusterTimeUnknown = isTimeUnknown,
+            IsOverloaded = pages.IsOverloaded,
             IsIndexed = pages.IsIndexed,
             UnreadReplicaIds = effort == ScanEffort.AllReplicas ? FindUnreadReplicas(view, pages) : [],
         };

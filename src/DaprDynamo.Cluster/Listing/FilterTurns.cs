@@ -48,13 +48,17 @@ internal sealed class FilterTurns(TimeProvider time)
         List<OperationResult> results = [];
         foreach (var part in Split(reads, filter, static read => read.Versions.ValuesSizeBytes))
         {
-            var matches = await RunAsync<bool>(
-                () => new([.. part.Select(read => filter.Matches(read.Versions))]), deadline, cancellationToken);
-            results.AddRange(part.Select((read, i) => read.Status != OperationStatus.Found || matches?[i] == true
-                ? read
-                : read with { Status = matches is null ? OperationStatus.Overloaded : OperationStatus.NotFound }));
+            var filtered = await RunAsync<OperationResult>(() => new([.. part.Select(Evaluate)]), deadline, cancellationToken);
+            results.AddRange(filtered ?? part.Select(Reject));
         }
 
         return results;
+
+        OperationResult Evaluate(OperationResult read) => read.Status == OperationStatus.Found && !filter.Matches(read.Versions)
+            ? read with { Status = OperationStatus.NotFound }
+            : read;
+
+        static OperationResult Reject(OperationResult read) =>
+            read.Status == OperationStatus.Found ? read with { Status = OperationStatus.Overloaded } : read;
     }
 }

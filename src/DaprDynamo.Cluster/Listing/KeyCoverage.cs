@@ -55,7 +55,9 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
             foreach (var call in calls.FindAll(static call => call.Response.IsCompleted))
             {
                 calls.Remove(call);
-                if (await call.Response is KeysListed listed)
+                var response = await call.Response;
+                pages.IsOverloaded |= response is PeerFailure { Kind: PeerFailureKind.Overloaded };
+                if (response is KeysListed listed)
                 {
                     pages.Add(call.NodeId, call.Request, listed);
                 }

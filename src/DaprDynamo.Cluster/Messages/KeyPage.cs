@@ -25,6 +25,9 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
     /// </summary>
     public bool IsClusterTimeUnknown { get; init; }
 
+    /// <summary>Whether a replica, or this node's filter, had no time for the page.</summary>
+    public bool IsOverloaded { get; init; }
+
     /// <summary>The replicas that did not list one of their partitions. Only <see cref="ScanEffort.AllReplicas"/> reports any.</summary>
     public ImmutableArray<string> UnreadReplicaIds { get; init; } = [];
 

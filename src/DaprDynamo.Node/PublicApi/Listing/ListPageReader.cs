@@ -130,6 +130,11 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             return Problem.NotServing(outage);
         }
 
+        if (page.IsOverloaded)
+        {
+            return Problem.Overloaded with { Detail = "The nodes are too busy for the list, for example with filters. Try again shortly." };
+        }
+
         var partitions = running.Membership.Current.Settings.Space.Count;
         return new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
