@@ -84,11 +84,17 @@ internal sealed class ListingsAreComplete : IChecker
             || ((run.UsesStrictQuorums || write.IsServedByPrimaries)
                 && ReadsSeeAcknowledgedWrites.IntersectsReadQuorums(run.Quorum, write)));
 
-    /// <summary>Returns whether a write matches, and so does every value that may have replaced it before the listing ended.</summary>
+    /// <summary>
+    /// Returns whether a write matches, and either so does every value that may have replaced it before the listing ended, or all of the
+    /// later values are its siblings.
+    /// </summary>
     private static bool MatchesThroughout(ReceivedListing list, HistoryEntry write, IEnumerable<HistoryEntry> ofKey)
     {
-        return list.Filter is not { } filter
-            || (filter.Accepts(write) && ofKey.All(other => !MayHaveBeenStored(list, other) || filter.Accepts(other) || Precedes(other)));
+        var later = ofKey.Where(other => other.Number != write.Number && MayHaveBeenStored(list, other) && !Precedes(other));
+        return list.Filter is not { } filter || (filter.Accepts(write) && (later.All(filter.Accepts) || later.All(IsSibling)));
+
+        bool IsSibling(HistoryEntry other) => other is { SentContext: { } context, IsLinearizableWrite: false }
+            && WriteIndex.DotOf(write) is { } dot && !context.Contains(dot);
 
         // A write with a context replaces only what existed when it was sent. Any other may take effect until it is acknowledged.
         bool Precedes(HistoryEntry other) => other is { SentContext: not null, IsLinearizableWrite: false }

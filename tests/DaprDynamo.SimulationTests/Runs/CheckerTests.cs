@@ -57,6 +57,17 @@ public class CheckerTests
     }
 
     [Fact]
+    public void Filtered_listing_must_return_a_key_whose_match_has_only_gained_a_sibling()
+    {
+        var run = new HandMadeRun();
+        run.Put(VersionVector.Empty, First);
+        run.Put(VersionVector.Empty, Second);
+        var list = new ReceivedListing(TimeSpan.FromSeconds(1.6)) { EndedAt = TimeSpan.FromSeconds(1.9), Filter = new([(1, 1)]) };
+
+        Assert.Single(new ListingsAreComplete().Check(run.ToCheckedRun() with { Listings = [list] }));
+    }
+
+    [Fact]
     public void Checkers_accept_a_reaped_key_and_an_unacknowledged_write()
     {
         var run = new HandMadeRun();
