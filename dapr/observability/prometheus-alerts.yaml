@@ -94,14 +94,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A corrupt record could not be restored from any replica. Run 'daprdynamo lost-records'.
-      # For a daily schedule. The metric is 0 until a node is told of a backup, so a cluster without backups is not reported. The range
-      # covers the absence of the node that was told last.
       - alert: DynamoBackupOld
-        expr: time() - max by (job, namespace) (max_over_time(dynamo_backup_last_complete_seconds[7d]) != 0) > 26 * 3600
+        expr: max by (job, namespace) (dynamo_problem_severity{kind="backup-old"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The last complete backup began more than 26 hours ago. Read the output of the scheduled 'daprdynamo backup'.
+          summary: The last complete backup is old. Read the output of the scheduled or continuous 'daprdynamo backup'.
       - alert: DynamoCertificateExpiring
         expr: dynamo_certificates_expiring > 0
         for: 5m

@@ -187,7 +187,7 @@ public abstract record PeerResponse
         new(f.Number(1, m?.DataBytes), f.Number(2, m?.AvailableBytes));
 
     private static ReportedBackup ReportedBackupFields(ref FieldCodec f, ReportedBackup? m) =>
-        new(f.Number(1, m?.StartedAtMs), f.Number(2, m?.Sequence));
+        new(f.Number(1, m?.StartedAtMs), f.Number(2, m?.Sequence), f.Number(3, m?.IntervalSeconds));
 
     // These share their numbers with the other fields of a Pong, which begin at 14, so a new one belongs at the end of PongFields.
     // Field 11 is retired: it repeated a watermark of Pong.Remembered.

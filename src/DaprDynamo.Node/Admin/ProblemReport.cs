@@ -156,6 +156,7 @@ internal sealed class ProblemReport(
             OlderClusterSeed = running.Node.OlderClusterSeed,
             Duplicate = running.Node.Duplicate,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
+            BackupInterval = lastBackup.Interval,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
             SecretErrors = tokens.Errors,
             HasClientsWithoutClusterToken = tokens.HasClientsWithoutClusterToken,

@@ -16,6 +16,9 @@ internal static class DataRules
 
     private static readonly TimeSpan MaxIntentAge = TimeSpan.FromSeconds(10);
 
+    // A follower saves nothing while a node is down, so this allows for a restart.
+    private static readonly TimeSpan MaxFollowerDelay = TimeSpan.FromHours(1);
+
     internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
     {
         // Each node reaps its own share of the keys.
@@ -84,7 +87,13 @@ internal static class DataRules
 
     private static ClusterProblem? FindOldBackup(NodeFacts facts)
     {
-        if (facts.BackupAge is not { } age || facts.MaxBackupAge == TimeSpan.Zero || age <= facts.MaxBackupAge)
+        if (facts.BackupAge is not { } age || facts.MaxBackupAge == TimeSpan.Zero)
+        {
+            return null;
+        }
+
+        var hasStalled = age > facts.BackupInterval + MaxFollowerDelay;
+        if (age <= facts.MaxBackupAge && !hasStalled)
         {
             return null;
         }
@@ -95,8 +104,8 @@ internal static class DataRules
             detail: $"It began {ageText} ago.",
             impact: "A restore would lose all writes since then.",
             [
-                Run("Run {0}, and read the output of the scheduled backup.", "backup FOLDER"),
-                new("If backups are not daily, set Dynamo:MaxBackupAgeHours."),
+                Run("Run {0}, and read the output of the scheduled or continuous backup.", "backup FOLDER"),
+                new("If backups are less frequent than daily, set Dynamo:MaxBackupAgeHours."),
             ]);
     }
 

@@ -19,9 +19,10 @@ internal sealed class BackupReportEndpoint(LastBackup lastBackup, TimeProvider t
         routes.MapPost(KeyApi.BackupsPath, HandleAsync).AddEndpointFilter(access).RejectUnknownOptions().WithTags("Nodes")
             .WithName("reportBackup").Produces(StatusCodes.Status204NoContent).Produces(StatusCodes.Status400BadRequest)
             .Produces(StatusCodes.Status403Forbidden).Produces(StatusCodes.Status507InsufficientStorage)
-            .WithSummary("Report a complete backup of all keys, for monitoring. 'ageSeconds' is the time since it began");
+            .WithSummary("Report a complete backup of all keys, for monitoring. 'ageSeconds' is the time since it began, and "
+                + "'intervalSeconds' the time between two moments of a continuous backup");
 
-    private async Task<IResult> HandleAsync(HttpContext context, int? ageSeconds = null)
+    private async Task<IResult> HandleAsync(HttpContext context, int? ageSeconds = null, int intervalSeconds = 0)
     {
         // A caller who could not have made the backup must not silence its alert.
         if (context.GetRights().CheckPrefix(KeyRight.Read, prefix: null) is { } denial)
@@ -34,9 +35,14 @@ internal sealed class BackupReportEndpoint(LastBackup lastBackup, TimeProvider t
             return new ProblemResult(Problem.BadRequest("'ageSeconds' must be the whole seconds since the backup began, up to a year."));
         }
 
+        if (intervalSeconds < 0)
+        {
+            return new ProblemResult(Problem.BadRequest("'intervalSeconds' must not be negative."));
+        }
+
         try
         {
-            await lastBackup.RecordAsync(time.GetUtcNow().AddSeconds(-ageSeconds.Value));
+            await lastBackup.RecordAsync(time.GetUtcNow().AddSeconds(-ageSeconds.Value), intervalSeconds);
             return Results.NoContent();
         }
         catch (StoreFullException)

@@ -12,7 +12,8 @@ namespace DaprDynamo.Node.Telemetry;
 /// </summary>
 internal sealed class LastBackup(RunningNode running, TimeProvider time)
 {
-    private const string MetadataName = "last-backup";
+    private const string StartName = "last-backup";
+    private const string IntervalName = "last-backup-interval";
 
     private readonly Lock _lock = new();
     private volatile ReportedBackup? _latest;
@@ -21,6 +22,9 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
 
     /// <summary>Null if no backup has been reported, or the time has not been loaded yet.</summary>
     internal DateTimeOffset? StartedAt => ReadLatest() is { } backup ? DateTimeOffset.FromUnixTimeMilliseconds(backup.StartedAtMs) : null;
+
+    /// <summary>The time between two moments, if the last backup is continuous.</summary>
+    internal TimeSpan? Interval => ReadLatest() is { IntervalSeconds: > 0 } backup ? TimeSpan.FromSeconds(backup.IntervalSeconds) : null;
 
     /// <summary>Returns the latest report that this node or a responding peer knows; null if there is none.</summary>
     internal ReportedBackup? ReadLatest() => running.IsRunning
@@ -54,10 +58,10 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
 
     /// <summary>Replaces the time, even with an earlier one, so that a time from a wrong clock does not last.</summary>
     /// <exception cref="StoreException">The time could not be stored yet. It is reported and shared nevertheless.</exception>
-    internal Task RecordAsync(DateTimeOffset startedAt)
+    internal Task RecordAsync(DateTimeOffset startedAt, long intervalSeconds)
     {
         var sequence = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (ReadLatest()?.Sequence ?? 0) + 1);
-        AdoptIfLater(new(startedAt.ToUnixTimeMilliseconds(), sequence));
+        AdoptIfLater(new(startedAt.ToUnixTimeMilliseconds(), sequence, intervalSeconds));
         return StoreAsync(_latest!);
     }
 
@@ -76,12 +80,11 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
 
     private async Task LoadAsync()
     {
-        var bytes = await running.Store.ReadMetadataAsync(MetadataName, CancellationToken.None);
-        if (bytes is { Length: sizeof(long) })
+        if (await ReadNumberAsync(StartName) is { } startedAtMs)
         {
             // The start time is a lower bound of the report's sequence number, unless it came from a clock that was ahead.
-            var startedAtMs = BinaryPrimitives.ReadInt64LittleEndian(bytes);
-            _stored = new(startedAtMs, Sequence: startedAtMs <= time.GetUtcNow().ToUnixTimeMilliseconds() ? startedAtMs : 0);
+            var sequence = startedAtMs <= time.GetUtcNow().ToUnixTimeMilliseconds() ? startedAtMs : 0;
+            _stored = new(startedAtMs, sequence, await ReadNumberAsync(IntervalName) ?? 0);
             AdoptIfLater(_stored);
         }
 
@@ -90,9 +93,20 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
 
     private async Task StoreAsync(ReportedBackup backup)
     {
-        var bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, backup.StartedAtMs);
-        await running.Store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
+        await WriteNumberAsync(StartName, backup.StartedAtMs);
+        await WriteNumberAsync(IntervalName, backup.IntervalSeconds);
         _stored = backup;
+    }
+
+    private async Task<long?> ReadNumberAsync(string name) =>
+        await running.Store.ReadMetadataAsync(name, CancellationToken.None) is { Length: sizeof(long) } bytes
+            ? BinaryPrimitives.ReadInt64LittleEndian(bytes)
+            : null;
+
+    private async Task WriteNumberAsync(string name, long number)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+        await running.Store.WriteMetadataAsync(name, bytes, CancellationToken.None);
     }
 }

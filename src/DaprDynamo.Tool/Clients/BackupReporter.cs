@@ -6,10 +6,13 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Tool.Clients;
 
 /// <summary>Tells a node that a complete backup has been stored, for its metric and for the portal.</summary>
-/// <param name="addresses">The nodes to try, in order. The one that accepts the report tells the others.</param>
-internal sealed class BackupReporter(HttpClient http, IReadOnlyList<Uri> addresses, string? apiToken)
+/// <param name="Addresses">The nodes to try, in order. The one that accepts the report tells the others.</param>
+internal sealed record BackupReporter(HttpClient Http, IReadOnlyList<Uri> Addresses, string? ApiToken)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The time between two moments of a continuous backup, after which the cluster expects the next report.</summary>
+    internal TimeSpan Interval { get; init; }
 
     /// <summary>Reports a complete backup of all keys. A failure fails no command, because the alert errs on the safe side.</summary>
     /// <param name="age">The time since the cluster had the backup's state.</param>
@@ -30,7 +33,7 @@ internal sealed class BackupReporter(HttpClient http, IReadOnlyList<Uri> address
     {
         var startedAt = Stopwatch.GetTimestamp();
         string? firstFailure = null;
-        foreach (var address in addresses)
+        foreach (var address in Addresses)
         {
             var failure = await SendAsync(address, clusterId, age + Stopwatch.GetElapsedTime(startedAt), cancellationToken);
             if (failure is null)
@@ -46,15 +49,16 @@ internal sealed class BackupReporter(HttpClient http, IReadOnlyList<Uri> address
 
     private async Task<string?> SendAsync(Uri address, string clusterId, TimeSpan age, CancellationToken cancellationToken)
     {
-        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?ageSeconds={Math.Max(0, (int)age.TotalSeconds)}";
+        var query = $"ageSeconds={Math.Max(0, (int)age.TotalSeconds)}&intervalSeconds={(int)Math.Ceiling(Interval.TotalSeconds)}";
+        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?{query}";
         using var request = new HttpRequestMessage(HttpMethod.Post, url);
-        request.Headers.Authorization = string.IsNullOrEmpty(apiToken) ? null : new("Bearer", apiToken);
+        request.Headers.Authorization = string.IsNullOrEmpty(ApiToken) ? null : new("Bearer", ApiToken);
         request.Headers.Add(KeyApi.ClusterIdHeader, Uri.EscapeDataString(clusterId));
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(Timeout);
         try
         {
-            using var response = await http.SendAsync(request, deadline.Token);
+            using var response = await Http.SendAsync(request, deadline.Token);
             return response.StatusCode switch
             {
                 HttpStatusCode.NoContent => null,

@@ -87,7 +87,7 @@ internal static class BackupCommand
 
     private static async Task FollowAsync(Invocation run, ClusterClients cluster, IBackupStore store, FollowOptions options)
     {
-        var log = new FollowLog(run, cluster.Backups);
+        var log = new FollowLog(run, cluster.Backups with { Interval = options.Interval });
         options = options with { Source = options.Source with { OnRetry = log.ReportObstacle } };
         var followed = await FollowedCluster.FindAsync(cluster.Keys, options, run.Stopping);
         if (await new BackupFollower(followed, store, options, log, run.Stopping).RunAsync() is { } failure)

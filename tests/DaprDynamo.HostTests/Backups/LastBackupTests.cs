@@ -42,6 +42,23 @@ public sealed class LastBackupTests
         Assert.Matches($@"(?m)^dynamo_backup_last_complete_seconds(\{{.*\}})? {ofFolder!.Value.ToUnixTimeSeconds()}\b", metrics);
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(90, false)]
+    public async Task Backup_of_two_hours_ago_is_old_only_if_its_follower_is_an_hour_late(int intervalMinutes, bool isOld)
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        await using var clients = new ClusterClients(cluster[1].Address, null, null);
+        var members = await clients.Admin.ReadMembersAsync(clients.Node);
+        var reporter = clients.Backups with { Interval = TimeSpan.FromMinutes(intervalMinutes) };
+
+        Assert.Null(await reporter.ReportAsync(members.Formation!, TimeSpan.FromHours(2), default));
+
+        var report = await cluster[1].Http.GetFromJsonAsync<ProblemsResponse>("/admin/problems");
+        Assert.Equal(isOld, report!.ByNode["node-1"].Any(problem => problem.Kind == ClusterProblemKinds.BackupOld));
+    }
+
     [Fact]
     [Trait("Tier", "Second")]
     public async Task Report_goes_to_the_next_address_if_a_node_is_gone()
@@ -72,10 +89,11 @@ public sealed class LastBackupTests
         await alone.Host.Services.GetRequiredService<StoreMetrics>().SampleAsync();
 
         Assert.Equal(now, await ReadTimeAsync(alone));
+        Assert.Equal(TimeSpan.FromMinutes(1), alone.Host.Services.GetRequiredService<LastBackup>().Interval);
 
         static async Task ReportAsync(TestNode node, DateTimeOffset startedAt, TestNode readAt)
         {
-            await node.Host.Services.GetRequiredService<LastBackup>().RecordAsync(startedAt);
+            await node.Host.Services.GetRequiredService<LastBackup>().RecordAsync(startedAt, intervalSeconds: 60);
             await Poll.UntilAsync(async () => await ReadTimeAsync(readAt) == startedAt, () => $"The peer has not adopted {startedAt}.");
         }
     }

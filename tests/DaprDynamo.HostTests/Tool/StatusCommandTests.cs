@@ -61,7 +61,7 @@ public sealed partial class StatusCommandTests
     {
         await using var cluster = await TestCluster.StartAsync(3);
         using var tool = ToolFor(cluster[1]);
-        await cluster[2].Host.Services.GetRequiredService<LastBackup>().RecordAsync(DateTimeOffset.UtcNow.AddDays(-30));
+        await cluster[2].Host.Services.GetRequiredService<LastBackup>().RecordAsync(DateTimeOffset.UtcNow.AddDays(-30), 0);
 
         var problem = await tool.WaitForProblemAsync("backup-old");
         Assert.Contains("30 days", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);

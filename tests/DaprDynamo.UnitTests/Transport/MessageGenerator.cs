@@ -181,7 +181,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ProblemsRead(Value()),
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
-            Bulletin = new(Maybe(new ReportedBackup(Small(), Small())), Flag(), Small(), Small(), Small())
+            Bulletin = new(Maybe(new ReportedBackup(Small(), Small(), Small())), Flag(), Small(), Small(), Small())
             {
                 DiskUsedPercent = Flag() ? Small() % 101 : null,
                 Space = Maybe(new StoreSpace(Small(), Small())),

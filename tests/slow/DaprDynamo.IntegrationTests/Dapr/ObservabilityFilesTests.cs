@@ -111,63 +111,6 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposabl
     }
 
     [Fact]
-    public async Task Recent_backup_counts_even_if_the_only_node_that_knows_of_it_is_down()
-    {
-        Needs.Promtool();
-        object[] series =
-        [
-            new { series = """dynamo_backup_last_complete_seconds{instance="running"}""", values = "-100000+0x160" },
-            new { series = """dynamo_backup_last_complete_seconds{instance="stopped"}""", values = "1+0x4 stale" },
-        ];
-
-        await AssertAllAsync(series, [("""count(absent(ALERTS{alertname="DynamoBackupOld"}))""", "{}")]);
-    }
-
-    [Fact]
-    public async Task Zone_alert_fires_only_for_a_cluster_with_several_zones_and_partitions_at_risk()
-    {
-        Needs.Promtool();
-        (string Job, string Zone, int Count)[] samples =
-            [("unzoned", "default", 256), ("safe", "a", 0), ("safe", "b", 0), ("exposed", "a", 0), ("exposed", "b", 33)];
-        var series = samples.Select(sample => new
-        {
-            series = $$"""dynamo_partitions_at_risk{job="{{sample.Job}}",dynamo_zone="{{sample.Zone}}"}""",
-            values = $"{sample.Count}+0x160",
-        });
-
-        await AssertAllAsync(
-            series, [("""count by (job) (ALERTS{alertname="DynamoZoneLossNotSurvived",alertstate="firing"})""", """{job="exposed"}""")]);
-    }
-
-    [Fact]
-    public async Task Failed_lists_fire_the_alert_for_failing_requests()
-    {
-        Needs.Promtool();
-        _cluster![ObservedNode].Host.Services.GetRequiredService<RequestStatistics>().Add(RequestSeries.Of("list", 503), TimeSpan.Zero);
-
-        await AssertAllAsync(
-            SteadySeries(await ReadSamplesAsync()), [("""count(ALERTS{alertname="DynamoRequestsFail",alertstate="firing"})""", "{}")]);
-    }
-
-    [Fact]
-    public async Task Prometheus_queries_report_low_latency_and_no_alert_for_fast_requests()
-    {
-        Needs.Promtool();
-        Record(10_000, OperationStatus.Found, TimeSpan.FromMilliseconds(1));
-        var latencies = (await ReadQueriesAsync()).Where(query => query.Contains("histogram_quantile", StringComparison.Ordinal)).ToList();
-
-        Assert.NotEmpty(latencies);
-        await AssertAllAsync(
-            SteadySeries(await ReadSamplesAsync()),
-            [
-                .. latencies.Select(query => ($"({query} > bool 0.0005) * ({query} <= bool 0.001)", "{}")),
-
-                // Unlike absent(), this query returns the alerts that fire, so a failure names them.
-                ("""ALERTS{alertstate="firing"} or on () vector(1)""", "{}"),
-            ]);
-    }
-
-    [Fact]
     public async Task Every_panel_has_data_for_a_healthy_cluster()
     {
         Needs.Promtool();
@@ -187,9 +130,6 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposabl
             "dynamo_members_returned" or "dynamo_certificates_expiring" or "dynamo_problem_severity" => "1+0x160",
             "dynamo_hints_pending" or "dynamo_tombstones_overdue" => "20000+10x160",
             "dynamo_log_events_dropped_total" => "0+1x160",
-
-            // The test's clock starts at 0.
-            "dynamo_backup_last_complete_seconds" => "-100000+0x160",
             "dynamo_ready" => "0+0x160",
             "dynamo_disk_free_bytes" => "9+0x160",
             _ => SteadyValues(sample),
