@@ -98,10 +98,10 @@ public sealed record NodeOptions : IValidatableObject
     public string PeerAuthority { get; init; } = "";
 
     /// <summary>
-    /// Whether the node requires TLS when it connects to other nodes. Enable this setting after all nodes have certificates. Otherwise, an
-    /// attacker on the network could downgrade connections to plain text.
+    /// Whether the node requires TLS when it connects to other nodes. By default, it does if its own peer port has a certificate. Set
+    /// this to false only while a running cluster gets its certificates.
     /// </summary>
-    public bool PeerTlsOnly { get; init; }
+    public bool? PeerTlsOnly { get; init; }
 
     /// <summary>
     /// ID of a dead member that this new node replaces. The new node takes over that member's positions on the ring (its tokens).

@@ -55,9 +55,9 @@ internal static class NodeOptionsRules
                 nameof(options.PeerAuthority), $"'{options.PeerAuthority}' is not a readable PEM file with certificates");
         }
 
-        if (options.Transport == TransportKind.Dapr && (options.PeerAuthority.Length > 0 || options.PeerTlsOnly))
+        if (options.Transport == TransportKind.Dapr && (options.PeerAuthority.Length > 0 || options.PeerTlsOnly == true))
         {
-            yield return CreateValidationError(options.PeerTlsOnly ? nameof(options.PeerTlsOnly) : nameof(options.PeerAuthority),
+            yield return CreateValidationError(options.PeerTlsOnly == true ? nameof(options.PeerTlsOnly) : nameof(options.PeerAuthority),
                 "remove this setting, because with Dapr the sidecars provide mTLS");
         }
 

@@ -51,6 +51,6 @@ internal static class TlsRules
         [
             new("Give each node a valid certificate for its advertised host, from a CA in every node's Dynamo:PeerAuthority."),
             new("If you are turning TLS on, undo the last change, and complete each step on all nodes before the next: "
-                + "Dynamo:PeerAuthority, then the certificates, then Dynamo:PeerTlsOnly and mutual TLS."),
+                + "Dynamo:PeerAuthority, then the certificates with Dynamo:PeerTlsOnly=false, then true, and mutual TLS."),
         ]);
 }

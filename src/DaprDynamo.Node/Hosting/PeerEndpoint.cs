@@ -37,6 +37,9 @@ internal sealed class PeerEndpoint
     /// <summary>The bound port; 0 before the server is configured.</summary>
     internal int Port => _listenOptions?.IPEndPoint?.Port ?? 0;
 
+    /// <summary>Whether the port is configured for TLS. A node connects to its peers before the server listens.</summary>
+    internal bool UsesTls { get; private init; }
+
     /// <summary>The port's current certificate, once the server listens; null for a port without TLS.</summary>
     internal SslStreamCertificateContext? Certificate => _readCertificate?.Invoke();
 
@@ -65,7 +68,8 @@ internal sealed class PeerEndpoint
 
         builder.Configuration.AddInMemoryCollection(settings);
         builder.Services.AddSingleton<IStartupFilter>(new ClearServerAddressesFilter());
-        var endpoint = new PeerEndpoint();
+        var url = builder.Configuration[$"{Section}:Url"]!;
+        var endpoint = new PeerEndpoint { UsesTls = url.StartsWith(Uri.UriSchemeHttps, StringComparison.OrdinalIgnoreCase) };
         builder.WebHost.ConfigureKestrel(kestrel =>
             kestrel.ConfigurationLoader?.Endpoint(Name, configured => endpoint.Configure(configured, usesDapr)));
         return endpoint;

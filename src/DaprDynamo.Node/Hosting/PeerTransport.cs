@@ -172,7 +172,9 @@ internal static class PeerTransport
         {
             TrustedAuthorities = () => authorities.Current,
             OwnCertificate = () => endpoint.Certificate,
-            IsTlsRequired = options.PeerTlsOnly,
+
+            // A peer may announce its port over plain HTTP, so anyone on the network could otherwise downgrade the connection.
+            IsTlsRequired = options.PeerTlsOnly ?? endpoint.UsesTls,
         };
     }
 

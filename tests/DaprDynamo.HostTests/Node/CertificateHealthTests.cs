@@ -140,6 +140,7 @@ public sealed class CertificateHealthTests : IDisposable
     [Trait("Tier", "Second")]
     [InlineData(false, "Certificate:", 1, "node-3")]
     [InlineData(true, "Certificate", 1, "node-3")]
+    [InlineData(true, "Certificate:", 3, "node-1")]
     [InlineData(true, "PeerTlsOnly", 3, "node-1")]
     public async Task Step_out_of_order_is_a_failed_handshake_and_no_reason_to_replace_a_node(
         bool hasAuthority, string addedSettings, int reporter, string unreachableId)
@@ -165,9 +166,11 @@ public sealed class CertificateHealthTests : IDisposable
         var tls = new TestCertificateAuthority("cluster", _folder).CreatePeerSettings();
         var rounds = MarkdownPage.At("src/docs/security.md").Text.Split('\n').Select(line => line.Split('|'))
             .Where(cells => cells.Length > 2 && int.TryParse(cells[1], out _))
-            .GroupBy(cells => cells[1], cells => cells[2].Split('`').Where(tls.ContainsKey))
-            .Select(rows => rows.SelectMany(names => names).ToDictionary(name => name, name => tls[name])).ToList();
-        Assert.Equal(tls.Count, rounds.Sum(round => round.Count));
+            .GroupBy(cells => cells[1], cells => cells[2].Split('`').Where(tls.ContainsKey).Select(name => (Name: name, Advice: cells[3])))
+            .Select(rows => rows.SelectMany(row => row).ToDictionary(
+                row => row.Name, row => row.Advice.Contains("`false`", StringComparison.Ordinal) ? "false" : tls[row.Name]))
+            .ToList();
+        Assert.Equal(tls.Keys.Order(), rounds.SelectMany(round => round.Keys).Distinct().Order());
         await using var cluster = await StartDurableAsync(authority: "");
 
         foreach (var (round, settings) in rounds.Index())

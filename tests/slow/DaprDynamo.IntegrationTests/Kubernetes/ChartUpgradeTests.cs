@@ -132,7 +132,7 @@ public sealed class ChartUpgradeTests
         using var folder = new TempFolder();
         List<string> options = ["--kube-version", "1.35"];
         var rounds = new List<string>();
-        string[] settings = ["Dynamo__PeerAuthority", "Kestrel__Endpoints__Peer__Certificate__Path", "Dynamo__PeerTlsOnly"];
+        string[] settings = ["Dynamo__PeerAuthority", "Kestrel__Endpoints__Peer__Certificate__Path"];
         var blocks = MarkdownPage.At("dapr/kubernetes/README.md").Blocks;
         foreach (var (index, block) in blocks.Where(block => block.Code.Contains("Peer", StringComparison.Ordinal)).Index())
         {
@@ -140,10 +140,11 @@ public sealed class ChartUpgradeTests
             await File.WriteAllTextAsync(options[^1], block.Code);
             var chart = await RenderedChart.RenderWithOptionsAsync([.. options]);
             var pod = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0");
-            rounds.Add(string.Concat(settings.Select(setting => pod.Environment.ContainsKey(setting) ? '+' : '-')));
+            var presence = string.Concat(settings.Select(setting => pod.Environment.ContainsKey(setting) ? '+' : '-'));
+            rounds.Add(presence + pod.Environment.GetValueOrDefault("Dynamo__PeerTlsOnly"));
         }
 
-        Assert.Equal(["+--", "++-", "+++"], rounds);
+        Assert.Equal(["+-", "++false", "++true"], rounds);
     }
 
     [Fact]
