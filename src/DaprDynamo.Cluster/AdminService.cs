@@ -174,9 +174,6 @@ public sealed class AdminService
     /// <summary>Returns the shortest round trip of a heartbeat to a member in about the last day; null if it has never responded.</summary>
     public TimeSpan? ReadShortestRoundTrip(string nodeId) => _roundTrips.ReadShortest(nodeId);
 
-    /// <summary>Returns how long a member has been suspected; null if it is not.</summary>
-    public TimeSpan? GetSuspicionDuration(string nodeId) => _detector.GetSuspicionDuration(nodeId);
-
     /// <summary>
     /// Checks whether it is safe right now to stop this node, and whether it would be safe to lose its disk. Takes up to three seconds.
     /// </summary>

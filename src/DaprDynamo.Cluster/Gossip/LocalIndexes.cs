@@ -65,11 +65,17 @@ internal sealed class LocalIndexes(NodeContext node, IRecordStore store, IndexCa
             var step = !catalog.Changes.IsEmpty && IsSupported ? await RunStepAsync(catalog, stopping) : null;
             _lastStep = step ?? _lastStep;
             loop.CompletePass();
-            var isUnused = catalog.Changes.IsEmpty || (catalog.Indexes.IsEmpty && step is not null);
-            var pause = step is { HasChanged: true } ? StepInterval : isUnused ? Timeout.InfiniteTimeSpan : CheckInterval;
-            await loop.IdleAsync(_changed.WaitAsync(pause, node.Time, stopping));
+            await loop.IdleAsync(_changed.WaitAsync(PauseAfter(step, catalog), node.Time, stopping));
         }
     }
+
+    /// <param name="step">Null if no step has succeeded.</param>
+    private static TimeSpan PauseAfter(IndexingStep? step, IndexCatalog catalog) => (step, catalog) switch
+    {
+        ({ HasChanged: true }, _) => StepInterval,
+        (_, { Changes.IsEmpty: true }) or (not null, { Indexes.IsEmpty: true }) => Timeout.InfiniteTimeSpan,
+        _ => CheckInterval,
+    };
 
     private async Task<IndexingStep?> RunStepAsync(IndexCatalog catalog, CancellationToken stopping)
     {

@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Quorum">How many replicas must respond, 1 or more. A value above N means N, and null means the cluster's default.</param>
 public abstract record KeyOperation(Key Key, int? Quorum)
 {
-    private readonly OperationRoute _proposerRoute;
+    // Null unless the operation is linearizable.
+    private readonly OperationRoute? _proposerRoute;
 
     /// <summary>
     /// Whether the operation is linearizable: a conditional write, an overwrite or a strong read. Paxos among the key's own replicas orders
@@ -19,16 +20,15 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     /// </summary>
     public bool IsLinearizable
     {
-        get => _proposerRoute != default;
-        init => _proposerRoute = value ? OperationRoute.Proposer : default;
+        get => _proposerRoute is not null;
+        init => _proposerRoute = value ? OperationRoute.Proposer : null;
     }
 
     /// <summary>How the cluster executes the operation. Only the routes of linearizable operations can be assigned.</summary>
     public OperationRoute Route
     {
-        get => this switch
+        get => _proposerRoute ?? this switch
         {
-            { IsLinearizable: true } => _proposerRoute,
             { IsRead: true } => OperationRoute.QuorumRead,
             ReadKey or WriteKey { Value: null, Seen: null } => OperationRoute.OrderedIfHealthy,
             WriteKey { KeepsExpiry: true } => OperationRoute.QuorumWriteAtProposer,
@@ -48,6 +48,9 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     /// missing majority either, and ends as <see cref="OperationStatus.StillQueued"/>, so that one key does not hold up its whole batch.
     /// </summary>
     public int MaxBlockedMs { get; init; }
+
+    /// <summary>Whether an operation, as a client has sent it, may be executed by the key's proposer.</summary>
+    public bool MayWaitForProposer => Route is OperationRoute.Proposer or OperationRoute.OrderedIfHealthy;
 
     /// <summary>Whether the operation is read-only. A read that extends an expiry is not.</summary>
     public bool IsRead => this is ReadKey { ExtendExpiryToMs: 0 };

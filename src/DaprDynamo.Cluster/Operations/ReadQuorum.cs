@@ -18,10 +18,13 @@ internal readonly record struct ReadQuorum(bool IsReached, ImmutableArray<string
         }
 
         var found = now.WithoutExpired(record);
-        var status = !IsReached ? OperationStatus.QuorumNotReached
-            : !found.IsLive ? OperationStatus.NotFound
-            : operation is WriteKey ? OperationStatus.AlreadyExists
-            : OperationStatus.Found;
+        var status = (IsReached, found.IsLive, operation) switch
+        {
+            (false, _, _) => OperationStatus.QuorumNotReached,
+            (true, false, _) => OperationStatus.NotFound,
+            (true, true, WriteKey) => OperationStatus.AlreadyExists,
+            _ => OperationStatus.Found,
+        };
         if (status == OperationStatus.Found && found.Siblings.Length > 1 && !operation.IsLinearizable)
         {
             node.Statistics.CountReadWithSiblings();

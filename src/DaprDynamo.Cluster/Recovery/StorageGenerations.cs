@@ -25,7 +25,7 @@ internal sealed class StorageGenerations(NodeContext node, LocalRecords records,
         {
             if (node.Recovery.WasShutDownCleanly && !(node.Options.IsRestored && node.Members.WasMemberBeforeStartup))
             {
-                await SetShutDownAsync(false);
+                await RecordRunningAsync();
                 return;
             }
         }
@@ -37,7 +37,7 @@ internal sealed class StorageGenerations(NodeContext node, LocalRecords records,
         try
         {
             await RenewOnceAsync();
-            await SetShutDownAsync(false);
+            await RecordRunningAsync();
         }
         catch (StoreFullException)
         {
@@ -92,5 +92,5 @@ internal sealed class StorageGenerations(NodeContext node, LocalRecords records,
         }
     }
 
-    private Task SetShutDownAsync(bool isShutDown) => node.Recovery.SaveWatermarksAsync(state => state.WithShutDown(isShutDown));
+    private Task RecordRunningAsync() => node.Recovery.SaveWatermarksAsync(static state => state.WithShutDown(false));
 }

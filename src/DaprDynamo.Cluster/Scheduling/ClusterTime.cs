@@ -1,5 +1,3 @@
-using DaprDynamo.Core.Versioning;
-
 namespace DaprDynamo.Cluster.Scheduling;
 
 /// <summary>
@@ -95,13 +93,6 @@ internal sealed class ClusterTime
     /// <summary>Whether an expiry has certainly passed; false while the time is unknown.</summary>
     /// <param name="expiresAtMs">The expiry, in milliseconds since 1970; 0 for none.</param>
     internal bool HasPassed(long expiresAtMs) => expiresAtMs != 0 && Read().HasPassed(expiresAtMs);
-
-    /// <summary>
-    /// Returns the record without the values that have certainly expired. While the cluster time is unknown, no value is removed, so check
-    /// <see cref="TimeReading.CanDetermineExpiry"/> before returning the result to a client.
-    /// </summary>
-    internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) =>
-        record.EarliestExpiresAtMs == 0 ? record : Read().WithoutExpired(record);
 
     /// <summary>Records the wall clock that a peer has just reported. It takes effect with the next <see cref="Update"/>.</summary>
     /// <param name="nodeId">The peer.</param>

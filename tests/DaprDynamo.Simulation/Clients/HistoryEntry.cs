@@ -79,7 +79,7 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
     internal bool IsLinearizableWrite => Operation is WriteKey { IsLinearizable: true };
 
     /// <summary>Whether a proposer may have executed the write: it is linearizable, or a delete without a clock.</summary>
-    internal bool MayBeProposersWrite => Operation is WriteKey { Route: OperationRoute.Proposer or OperationRoute.OrderedIfHealthy };
+    internal bool MayBeProposersWrite => Operation is WriteKey { MayWaitForProposer: true };
 
     /// <summary>The causal context that the client sent; null if it sent none.</summary>
     internal VersionVector? SentContext => (Operation as WriteKey)?.Seen;

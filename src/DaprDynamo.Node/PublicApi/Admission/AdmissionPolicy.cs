@@ -358,7 +358,7 @@ internal sealed class AdmissionPolicy
     /// <summary>Quorum operations have a queue of their own, because they do not wait for a key's proposer or its locks.</summary>
     private readonly record struct QueueKey(Key Key, bool MayWaitForProposer)
     {
-        internal static QueueKey Of(KeyOperation operation) => new(operation.Key, Demand.MayWaitForProposer(operation));
+        internal static QueueKey Of(KeyOperation operation) => new(operation.Key, operation.MayWaitForProposer);
     }
 
     /// <summary>The requests on one key. The queue is empty unless the load fills the window.</summary>

@@ -69,7 +69,8 @@ internal readonly struct Demand
     internal int RoundCount => 1 + ((_size - 1) / OperationsPerRound);
 
     /// <summary>Whether a transaction's lock can block the request.</summary>
-    internal bool MayWaitForLock => _kind == Kind.SingleKey ? MayWaitForProposer(Operations[0]) : Operations.Any(MayWaitForProposer);
+    internal bool MayWaitForLock =>
+        _kind == Kind.SingleKey ? Operations[0].MayWaitForProposer : Operations.Any(static operation => operation.MayWaitForProposer);
 
     internal int ExtraTimeoutMs => _kind == Kind.Transaction ? KeyApi.TransactionTimeoutMsPerOperation * _size : 0;
 
@@ -86,13 +87,10 @@ internal readonly struct Demand
     internal int KeyLoadOf(KeyOperation operation) => _kind switch
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
-        Kind.Batch when !IsSmall || !MayWaitForProposer(operation) || operation.MaxBlockedMs > 0 => 0,
+        Kind.Batch when !IsSmall || !operation.MayWaitForProposer || operation.MaxBlockedMs > 0 => 0,
         Kind.Transaction when Transaction.TakesTurns(hasWrites: !operation.IsRead, keyCount: _size) =>
             KeyLoadOfTransactionWithTurn + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         _ => 1 + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
     };
-
-    internal static bool MayWaitForProposer(KeyOperation operation) =>
-        operation.Route is OperationRoute.Proposer or OperationRoute.OrderedIfHealthy;
 }
