@@ -20,7 +20,7 @@ public abstract class LoadingComponent<TData> : SnapshotComponent
     protected override Task OnParametersSetAsync() => ReloadAsync();
 
     /// <inheritdoc/>
-    protected sealed override void OnChanged() => _ = ReloadAndRenderAsync();
+    protected sealed override void OnChanged() => _ = ReportFailureAsync(ReloadAndRenderAsync());
 
     private async Task ReloadAsync()
     {
@@ -36,22 +36,13 @@ public abstract class LoadingComponent<TData> : SnapshotComponent
 
     private async Task ReloadAndRenderAsync()
     {
-        try
+        // The base class renders after OnChanged, so only a load that finishes later needs a render of its own.
+        var reload = ReloadAsync();
+        var needsRender = !reload.IsCompleted;
+        await reload;
+        if (needsRender)
         {
-            // The base class renders after OnChanged, so only a load that finishes later needs a render of its own.
-            var reload = ReloadAsync();
-            var needsRender = !reload.IsCompleted;
-            await reload;
-            if (needsRender)
-            {
-                StateHasChanged();
-            }
+            StateHasChanged();
         }
-#pragma warning disable CA1031 // Passed to the error boundary, which logs and displays it like any component failure.
-        catch (Exception failure)
-        {
-            await DispatchExceptionAsync(failure);
-        }
-#pragma warning restore CA1031
     }
 }

@@ -21,6 +21,8 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     private object? _renderedState = UnknownState;
     private int _isRenderRequested;
 
+    protected SnapshotComponent() => DisposalToken = _disposal.Token;
+
     /// <summary>The portal's clock.</summary>
     [Inject]
     protected TimeProvider Time { get; set; } = default!;
@@ -28,8 +30,8 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     /// <summary>The snapshot to display. It does not change during a render.</summary>
     protected PortalSnapshot Snapshot { get; private set; } = PortalSnapshot.Empty;
 
-    /// <summary>A token that is cancelled when the component is disposed.</summary>
-    protected CancellationToken DisposalToken => _disposal.Token;
+    /// <summary>A token that is cancelled when the component is disposed. Work that ends later may still read it.</summary>
+    protected CancellationToken DisposalToken { get; }
 
     /// <summary>The minimum time between two live updates.</summary>
     protected virtual TimeSpan RefreshInterval => TimeSpan.FromMilliseconds(250);
@@ -65,7 +67,7 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
         Snapshot = Publisher.Current;
         _refreshLoop = Task.CompletedTask;
         var initialization = base.SetParametersAsync(parameters);
-        _refreshLoop = RefreshOnChangeAsync();
+        _refreshLoop = ReportFailureAsync(RefreshOnChangeAsync());
         return initialization;
     }
 
@@ -96,11 +98,10 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     protected virtual ValueTask DisposeCoreAsync() => ValueTask.CompletedTask;
 
     /// <summary>Also evaluates <see cref="SelectState"/> whenever another source changes, until the component is disposed.</summary>
-    protected void SubscribeTo(IChangeSource source)
-    {
-        ArgumentNullException.ThrowIfNull(source);
-        _subscriptions.Add(source.Subscribe(_signal.Set));
-    }
+    protected void SubscribeTo(IChangeSource source) => SubscribeTo(source, _signal.Set);
+
+    /// <summary>Calls an action whenever a source changes, until the component is disposed.</summary>
+    protected void SubscribeTo(IChangeSource source, Action onChanged) => _subscriptions.Add(source.Subscribe(onChanged));
 
     /// <summary>
     /// Requests a live update even if no data has changed, as for the next frame of an animation or the next second of a countdown. It
@@ -119,33 +120,37 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
         _signal.Set();
     }
 
-    private async Task RefreshOnChangeAsync()
+    /// <summary>Awaits work that no event handler awaits, and passes its failure to the error boundary.</summary>
+    protected async Task ReportFailureAsync(Task work)
     {
         try
         {
-            while (true)
-            {
-                await _signal.WaitAsync(_disposal.Token);
-                if (!Visibility.IsVisible)
-                {
-                    continue;
-                }
-
-                var pause = Task.Delay(RefreshInterval, Time, _disposal.Token);
-                await InvokeAsync(Refresh);
-                await pause;
-            }
+            await work;
         }
-        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (failure is OperationCanceledException or ObjectDisposedException)
         {
-            // Stop, because the component was disposed.
+            // The component was disposed.
         }
-#pragma warning disable CA1031 // Passed to the error boundary, which logs and displays it like any component failure.
-        catch (Exception failure)
+        catch (Exception failure) when (!DisposalToken.IsCancellationRequested)
         {
             await DispatchExceptionAsync(failure);
         }
-#pragma warning restore CA1031
+    }
+
+    private async Task RefreshOnChangeAsync()
+    {
+        while (true)
+        {
+            await _signal.WaitAsync(DisposalToken);
+            if (!Visibility.IsVisible)
+            {
+                continue;
+            }
+
+            var pause = Task.Delay(RefreshInterval, Time, DisposalToken);
+            await InvokeAsync(Refresh);
+            await pause;
+        }
     }
 
     private void Refresh()

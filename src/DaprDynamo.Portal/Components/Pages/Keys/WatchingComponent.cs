@@ -19,12 +19,10 @@ public abstract class WatchingComponent : SnapshotComponent
 
     private readonly ChangeSignal _wakeUp = new();
     private readonly ChangeNotifier _followed = new();
-    private readonly List<IDisposable> _wakeSources = [];
     private ChangeInbox? _inbox;
     private KeyWatchHub.Lease? _lease;
     private ITimer? _expiryTimer;
     private long _renewalsCheckedAt;
-    private bool _isDisposed;
 
     /// <summary>Whether changes currently arrive.</summary>
     protected WatchStatus WatchStatus => _lease?.Status ?? WatchStatus.Connecting;
@@ -46,8 +44,6 @@ public abstract class WatchingComponent : SnapshotComponent
     /// <inheritdoc/>
     protected override ValueTask DisposeCoreAsync()
     {
-        _isDisposed = true;
-        _wakeSources.ForEach(source => source.Dispose());
         _expiryTimer?.Dispose();
         _lease?.Dispose();
         return base.DisposeCoreAsync();
@@ -78,7 +74,7 @@ public abstract class WatchingComponent : SnapshotComponent
     }
 
     /// <summary>Also calls <see cref="FollowAsync"/> whenever a source changes.</summary>
-    private protected void WakeOn(IChangeSource source) => _wakeSources.Add(source.Subscribe(_wakeUp.Set));
+    private protected void WakeOn(IChangeSource source) => SubscribeTo(source, _wakeUp.Set);
 
     /// <summary>Postpones the next check for renewals, because the displayed expiries have just been requested.</summary>
     private protected void RecordRenewalCheck() => _renewalsCheckedAt = Time.GetTimestamp();
@@ -90,7 +86,7 @@ public abstract class WatchingComponent : SnapshotComponent
     private protected void WakeAtExpiry(DateTimeOffset? expiresAt)
     {
         _expiryTimer?.Dispose();
-        if (_isDisposed || expiresAt is null)
+        if (DisposalToken.IsCancellationRequested || expiresAt is null)
         {
             return;
         }
@@ -102,23 +98,6 @@ public abstract class WatchingComponent : SnapshotComponent
 
     /// <summary>Calls <see cref="FollowAsync"/> again as soon as <see cref="FollowInterval"/> allows.</summary>
     private protected void WakeSoon() => _wakeUp.Set();
-
-    /// <summary>Awaits work that no event handler awaits, and passes its failure to the error boundary.</summary>
-    private protected async Task ReportFailureAsync(Task work)
-    {
-        try
-        {
-            await work;
-        }
-        catch (OperationCanceledException)
-        {
-            // The component was disposed.
-        }
-        catch (Exception failure) when (!_isDisposed)
-        {
-            await DispatchExceptionAsync(failure);
-        }
-    }
 
     private async Task FollowUntilDisposedAsync(CancellationToken disposal)
     {

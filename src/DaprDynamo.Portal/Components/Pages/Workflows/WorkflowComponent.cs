@@ -14,16 +14,12 @@ public abstract class WorkflowComponent : WatchingComponent
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly ChangeNotifier _requests = new();
     private long _progressShownAt;
     private long _readCount;
     private bool _hasGap = true;
 
     /// <summary>Why the latest read failed; null if it did not. Reads are retried.</summary>
     protected string? Error { get; private set; }
-
-    /// <summary>A copy of the disposal token for reads that end after the disposal, when reading that property would throw.</summary>
-    protected CancellationToken Disposal { get; private set; }
 
     /// <summary>The instances whose durations are displayed.</summary>
     protected abstract IEnumerable<WorkflowSummary> Shown { get; }
@@ -40,8 +36,6 @@ public abstract class WorkflowComponent : WatchingComponent
         // Prerendering would make the first response wait for the nodes, and read everything twice.
         if (RendererInfo.IsInteractive)
         {
-            Disposal = DisposalToken;
-            WakeOn(_requests);
             Watch(CreateInterest());
         }
     }
@@ -57,14 +51,11 @@ public abstract class WorkflowComponent : WatchingComponent
         }
     }
 
-    /// <summary>Requests a call of <see cref="ReadAsync"/>.</summary>
-    protected void RequestRead() => _requests.Notify();
-
     /// <summary>Reads as after a gap.</summary>
     protected void Reload()
     {
         _hasGap = true;
-        RequestRead();
+        WakeSoon();
     }
 
     /// <summary>Renders during a long read, at a limited rate.</summary>
