@@ -28,9 +28,9 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas, Ma
 
     private readonly ChangeNotifier _subscribers = new();
     private readonly HashSet<string> _prefixMatches = new(StringComparer.Ordinal);
+    private readonly LatestQuery _scan = new();
     private HashSet<ListingRange> _stale = [];
     private ListedKeys _current = new();
-    private CancellationTokenSource? _loadCancellation;
     private int _pauseAtCount = KeysLoadedBeforeAutoPause;
 
     // While a paused listing is reloaded, the key at which it pauses again; otherwise null.
@@ -52,7 +52,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas, Ma
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <inheritdoc/>
-    public void Dispose() => _loadCancellation?.Cancel();
+    public void Dispose() => _scan.Cancel();
 
     /// <summary>
     /// Restarts the listing with a new filter. Loaded keys that match the new filter remain, so that the list does not flicker while the
@@ -90,7 +90,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas, Ma
     {
         if (_current.State == ListingState.Reading)
         {
-            _loadCancellation?.Cancel();
+            _scan.Cancel();
             Publish(Paused(_current));
         }
     }
@@ -185,29 +185,15 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas, Ma
 
     private async Task ScanAsync(ListedKeys start)
     {
-        _loadCancellation?.Cancel();
-        using var run = new CancellationTokenSource();
-        _loadCancellation = run;
         _scanNumber++;
         Publish(start);
         try
         {
-            await ReadAsync(run.Token);
+            await _scan.TryRunAsync(ReadAsync, CancellationToken.None);
         }
-        catch (DaprDynamoException failure) when (!run.IsCancellationRequested)
+        catch (DaprDynamoException failure)
         {
             Publish(_current with { State = ListingState.Failed, Error = failure.Message });
-        }
-        catch (Exception late) when (late is DaprDynamoException or OperationCanceledException)
-        {
-            // Ignore the cancellation: the listing was stopped or restarted.
-        }
-        finally
-        {
-            if (_loadCancellation == run)
-            {
-                _loadCancellation = null;
-            }
         }
     }
 

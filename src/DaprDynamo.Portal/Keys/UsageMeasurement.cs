@@ -43,13 +43,13 @@ internal sealed class UsageMeasurement(
         RetryTimeout = TimeSpan.Zero,
     });
 
-    private CancellationTokenSource? _run;
+    private readonly LatestQuery _run = new();
     private ListingState _state = ListingState.Paused;
     private string? _error;
 
     internal (string Prefix, FolderDelimiters Delimiters) Scope => (prefix, delimiters);
 
-    public void Dispose() => _run?.Cancel();
+    public void Dispose() => _run.Cancel();
 
     internal MeasuredUsage CreateSnapshot() => new(_scan.CreateReport(), _state, _error, _startedAt);
 
@@ -61,25 +61,18 @@ internal sealed class UsageMeasurement(
             return;
         }
 
-        using var run = new CancellationTokenSource();
-        _run = run;
         SetState(ListingState.Reading);
         try
         {
-            await _scan.RunAsync(_ => onChanged(), run.Token);
-            SetState(ListingState.Complete);
+            var isComplete = await _run.TryRunAsync(token => _scan.RunAsync(_ => onChanged(), token), CancellationToken.None);
+            if (isComplete)
+            {
+                SetState(ListingState.Complete);
+            }
         }
-        catch (Exception failure) when (failure is DaprDynamoException or ArgumentException && !run.IsCancellationRequested)
+        catch (Exception failure) when (failure is DaprDynamoException or ArgumentException)
         {
             SetState(ListingState.Failed, failure.Message);
-        }
-        catch (Exception late) when (late is DaprDynamoException or OperationCanceledException)
-        {
-            // The measurement was cancelled or disposed.
-        }
-        finally
-        {
-            _run = _run == run ? null : _run;
         }
     }
 
@@ -87,7 +80,7 @@ internal sealed class UsageMeasurement(
     {
         if (_state == ListingState.Reading)
         {
-            _run?.Cancel();
+            _run.Cancel();
             SetState(ListingState.Paused);
         }
     }

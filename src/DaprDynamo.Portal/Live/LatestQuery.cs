@@ -1,4 +1,6 @@
-namespace DaprDynamo.Portal.Components.Pages.Traces;
+using DaprDynamo.Client;
+
+namespace DaprDynamo.Portal.Live;
 
 /// <summary>
 /// Runs a component's queries so that only the latest one delivers its result. Starting a query cancels the previous one. Use it only on
@@ -23,17 +25,26 @@ internal sealed class LatestQuery
     internal async Task<T?> RunAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken cancellationToken)
         where T : class
     {
+        T? result = null;
+        var isLatest = await TryRunAsync(async token => result = await query(token), cancellationToken);
+        return isLatest ? result : null;
+    }
+
+    /// <summary>Runs a query that has no result. After a cancellation, a failure of its requests no longer matters.</summary>
+    /// <returns>False if the query was cancelled.</returns>
+    internal async Task<bool> TryRunAsync(Func<CancellationToken, Task> query, CancellationToken cancellationToken)
+    {
         Cancel();
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _running = cancellation;
         try
         {
-            var result = await query(cancellation.Token);
-            return cancellation.IsCancellationRequested ? null : result;
+            await query(cancellation.Token);
+            return !cancellation.IsCancellationRequested;
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        catch (Exception late) when (late is OperationCanceledException or DaprDynamoException && cancellation.IsCancellationRequested)
         {
-            return null;
+            return false;
         }
         finally
         {
