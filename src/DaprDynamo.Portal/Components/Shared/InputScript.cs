@@ -24,15 +24,6 @@ internal static class InputScript
     internal static Task ManageDialogFocusAsync(this IJSRuntime js, ElementReference element) =>
         CallAsync(js, "manageDialogFocus", element);
 
-    private static async Task CallAsync(IJSRuntime js, string function, params object?[] arguments)
-    {
-        try
-        {
-            await js.InvokeVoidAsync($"daprDynamoInputs.{function}", arguments);
-        }
-        catch (Exception failure) when (failure is JSDisconnectedException or OperationCanceledException)
-        {
-            // Ignore the failed JavaScript call, because the page was closed.
-        }
-    }
+    private static Task CallAsync(IJSRuntime js, string function, params object?[] arguments) =>
+        BrowserCalls.IgnoreDisconnectAsync(() => js.InvokeVoidAsync($"daprDynamoInputs.{function}", arguments));
 }
