@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -11,7 +10,7 @@ namespace DaprDynamo.Portal.Keys;
 internal static class JsonEquality
 {
     /// <summary>Compares values in the same way for hash tables.</summary>
-    internal static IEqualityComparer<JsonNode?> NodeComparer { get; } = EqualityComparer<JsonNode?>.Create(AreEqual, HashOf);
+    internal static IEqualityComparer<JsonElement> Comparer { get; } = EqualityComparer<JsonElement>.Create(AreEqual, HashOf);
 
     internal static bool AreEqual(JsonElement one, JsonElement other)
     {
@@ -25,30 +24,15 @@ internal static class JsonEquality
         }
     }
 
-    internal static bool AreEqual(JsonNode? one, JsonNode? other)
-    {
-        try
-        {
-            return JsonNode.DeepEquals(one, other);
-        }
-        catch (ArgumentOutOfRangeException)
-        {
-            return one?.ToJsonString() == other?.ToJsonString();
-        }
-    }
-
     // The hashes of properties are combined with XOR, because their order does not matter.
-    private static int HashOf(JsonNode? value) => value switch
+    private static int HashOf(JsonElement value) => value.ValueKind switch
     {
-        null => 0,
-        JsonObject members => members.Aggregate(1, (hash, member) => hash ^ HashCode.Combine(member.Key, HashOf(member.Value))),
-        JsonArray items => items.Aggregate(2, (hash, item) => HashCode.Combine(hash, HashOf(item))),
-        _ => value.GetValueKind() switch
-        {
-            JsonValueKind.String => HashCode.Combine(value.GetValue<string>()),
-            JsonValueKind.Number => HashOfNumber(value.ToJsonString()),
-            var kind => (int)kind,
-        },
+        JsonValueKind.Object =>
+            value.EnumerateObject().Aggregate(1, (hash, member) => hash ^ HashCode.Combine(member.Name, HashOf(member.Value))),
+        JsonValueKind.Array => value.EnumerateArray().Aggregate(2, (hash, item) => HashCode.Combine(hash, HashOf(item))),
+        JsonValueKind.String => HashCode.Combine(value.GetString()),
+        JsonValueKind.Number => HashOfNumber(value.GetRawText()),
+        var kind => (int)kind,
     };
 
     /// <summary>

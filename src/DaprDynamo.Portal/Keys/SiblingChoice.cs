@@ -107,7 +107,7 @@ public sealed class SiblingChoice
 
         var present = values.OfType<JsonElement>().ToList();
         var merged = present.Count > 1 && present.TrueForAll(value => value.ValueKind == JsonValueKind.Array)
-            ? SiblingMerge.Of(present).Value?.ToJsonString(ApiJson.Options)
+            ? SiblingMerge.Unite(present)
             : null;
         _fields.Add(new(path, [.. values.Select(value => value is { } element ? TextOf(element) : null)], merged));
         _chosenSiblingByField.Add(merged is null ? values.Index().First(value => value.Item is not null).Index : ArrayUnionIndex);
