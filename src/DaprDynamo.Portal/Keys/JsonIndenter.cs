@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -14,56 +13,20 @@ internal static class JsonIndenter
 
     internal static string Indent(JsonElement value)
     {
-        var json = Encoding.UTF8.GetString(CompactJson.Of(value).Span);
-        var text = new StringBuilder(json.Length);
-        var depth = 0;
-        var isInString = false;
-        for (var i = 0; i < json.Length; i++)
+        var lines = JsonLines.Of(value);
+        var text = new StringBuilder();
+        foreach (var line in lines.All)
         {
-            var letter = json[i];
-            if (isInString)
+            text.Append(' ', IndentSize * line.Depth);
+            if (lines.WholeNameOf(line) is { } name)
             {
-                text.Append(letter);
-                isInString = letter != '"';
-                if (letter == '\\')
-                {
-                    text.Append(json[++i]);
-                }
+                text.Append(name).Append(": ");
             }
-            else if (letter is '{' or '[')
-            {
-                text.Append(letter);
-                if (json[i + 1] is '}' or ']')
-                {
-                    text.Append(json[++i]);
-                }
-                else
-                {
-                    BeginLine(++depth);
-                }
-            }
-            else if (letter is '}' or ']')
-            {
-                BeginLine(--depth);
-                text.Append(letter);
-            }
-            else
-            {
-                text.Append(letter);
-                isInString = letter == '"';
-                if (letter == ',')
-                {
-                    BeginLine(depth);
-                }
-                else if (letter == ':')
-                {
-                    text.Append(' ');
-                }
-            }
+
+            text.Append(lines.WholeTextOf(line)).Append(line.HasComma ? ",\n" : "\n");
         }
 
-        return text.ToString();
-
-        void BeginLine(int at) => text.Append('\n').Append(' ', IndentSize * at);
+        // The last line has no line break.
+        return text.ToString(0, text.Length - 1);
     }
 }

@@ -108,8 +108,9 @@ public sealed class JsonLines
     internal string? WholeNameOf(JsonLine line) =>
         line.PropertyNameOffset < 0 ? null : Encoding.UTF8.GetString(_json.Span[line.PropertyNameOffset..(line.Start - 1)]);
 
-    /// <summary>Returns the JSON of a line's scalar, which is never truncated.</summary>
-    internal string WholeTextOf(JsonLine line) => Encoding.UTF8.GetString(_json.Span.Slice(line.Start, line.Length));
+    /// <summary>Like <see cref="TextOf"/>, but never truncated.</summary>
+    internal string WholeTextOf(JsonLine line) =>
+        Encoding.UTF8.GetString(_json.Span.Slice(line.Start, line.Kind == JsonLineKind.Begin ? 1 : line.Length));
 
     private string DecodeTruncated(int start, int length)
     {
