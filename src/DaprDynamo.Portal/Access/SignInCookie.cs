@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Claims;
 using System.Xml.Linq;
 using DaprDynamo.Portal.Polling;
@@ -134,23 +135,10 @@ internal static class SignInCookie
     /// <summary>Holds data protection keys in memory when there is no directory for them.</summary>
     private sealed class InMemoryKeyRepository : IXmlRepository
     {
-        private readonly Lock _lock = new();
-        private readonly List<XElement> _keys = [];
+        private readonly ConcurrentQueue<XElement> _keys = new();
 
-        public IReadOnlyCollection<XElement> GetAllElements()
-        {
-            lock (_lock)
-            {
-                return [.. _keys];
-            }
-        }
+        public IReadOnlyCollection<XElement> GetAllElements() => _keys.ToArray();
 
-        public void StoreElement(XElement element, string friendlyName)
-        {
-            lock (_lock)
-            {
-                _keys.Add(element);
-            }
-        }
+        public void StoreElement(XElement element, string friendlyName) => _keys.Enqueue(element);
     }
 }

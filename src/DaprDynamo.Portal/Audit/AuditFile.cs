@@ -40,25 +40,9 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
     /// </summary>
     internal List<AuditEntry> Read()
     {
-        var entries = new List<AuditEntry>();
-        var indexById = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var entry in (IEnumerable<AuditEntry>)[.. Read(_rotatedPath), .. Read(_currentPath)])
-        {
-            if (entry.Id is { } existingId && indexById.TryGetValue(existingId, out var index))
-            {
-                entries[index] = entry;
-                continue;
-            }
-
-            if (entry.Id is { } id)
-            {
-                indexById[id] = entries.Count;
-            }
-
-            entries.Add(entry);
-        }
-
-        return entries;
+        var lines = Read(_rotatedPath).Concat(Read(_currentPath)).Index();
+        var versions = lines.GroupBy(line => line.Item.Id ?? (object)line.Index, line => line.Item);
+        return [.. versions.Select(Enumerable.Last)];
     }
 
     private static IEnumerable<AuditEntry> Read(string path) =>

@@ -33,17 +33,6 @@ internal sealed class HubSubscription(string connectionId, long initialVersion, 
         _sending = SendAsync(send);
     }
 
-    private static async Task SendAsync(Func<Task> send)
-    {
-        try
-        {
-            await send();
-        }
-#pragma warning disable CA1031 // Any send failure closes the connection, which also removes the subscription.
-        catch (Exception)
-        {
-            // Ignore the failed send, because the client has disconnected.
-        }
-#pragma warning restore CA1031
-    }
+    // A failed send closes the connection, which also removes the subscription.
+    private static async Task SendAsync(Func<Task> send) => await send().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -34,7 +34,10 @@ internal sealed class NodeFeed(
         foreach (var snapshot in stores.Cluster.Current.Nodes.Values)
         {
             var node = snapshot.Address;
-            var cursor = GetOrAddCursor(node.Name);
+
+            // An idle node can still buffer events that history has already expired. They must not be stored again.
+            _cursors.TryAdd(node.Name, new EventCursor(backlogStart: time.GetUtcNow() - options.HistoryDuration));
+            var cursor = _cursors[node.Name];
             yield return new($"read the events of {node.Name}", cancellationToken => PollEventsAsync(node, cursor, cancellationToken))
             {
                 OnFailure = () => SetEventsError(node, ProcessingError),
@@ -46,18 +49,6 @@ internal sealed class NodeFeed(
                 Inputs = (node, snapshot.EventsError),
             };
         }
-    }
-
-    private EventCursor GetOrAddCursor(string nodeId)
-    {
-        if (!_cursors.TryGetValue(nodeId, out var cursor))
-        {
-            // An idle node can still buffer events that history has already expired. They must not be stored again.
-            cursor = new EventCursor(backlogStart: time.GetUtcNow() - options.HistoryDuration);
-            _cursors[nodeId] = cursor;
-        }
-
-        return cursor;
     }
 
     private async Task<TimeSpan> PollEventsAsync(NodeAddress node, EventCursor cursor, CancellationToken cancellationToken)

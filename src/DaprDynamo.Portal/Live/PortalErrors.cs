@@ -12,7 +12,7 @@ namespace DaprDynamo.Portal.Live;
 internal sealed class PortalErrors
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Dictionary<(string Operation, int Status), long>> _countsBySource = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Source, string Operation, int Status), long> _counts = [];
 
     /// <summary>The ID that this portal sends with each request to a node. It changes when the portal restarts.</summary>
     internal string PortalId { get; } = Guid.NewGuid().ToString("N");
@@ -22,16 +22,10 @@ internal sealed class PortalErrors
     /// <param name="operation">The operation's name, from a fixed set.</param>
     internal void Add(string? nodeId, string operation, int status)
     {
-        var source = nodeId ?? NodeStep.PortalId;
+        var kind = (nodeId ?? NodeStep.PortalId, operation, status);
         lock (_lock)
         {
-            if (!_countsBySource.TryGetValue(source, out var counts))
-            {
-                counts = [];
-                _countsBySource[source] = counts;
-            }
-
-            counts[(operation, status)] = counts.GetValueOrDefault((operation, status)) + 1;
+            _counts[kind] = _counts.GetValueOrDefault(kind) + 1;
         }
     }
 
@@ -41,10 +35,9 @@ internal sealed class PortalErrors
     {
         lock (_lock)
         {
-            var sources = _countsBySource.Keys.Where(isSelected).ToList();
-            var errors = sources.SelectMany(source => _countsBySource[source])
-                .Select(static error => (error.Key.Operation, OperationCounters.OfErrors(error.Key.Status, error.Value))).ToList();
-            sources.ForEach(source => _countsBySource.Remove(source));
+            var kinds = _counts.Keys.Where(kind => isSelected(kind.Source)).ToList();
+            var errors = kinds.ConvertAll(kind => (kind.Operation, OperationCounters.OfErrors(kind.Status, _counts[kind])));
+            kinds.ForEach(kind => _counts.Remove(kind));
             return errors.Count == 0 ? ActivityCounters.None : new() { Operations = ActivityCounters.SumByOperation(errors) };
         }
     }

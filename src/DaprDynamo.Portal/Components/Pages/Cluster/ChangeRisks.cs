@@ -56,7 +56,7 @@ public static class ChangeRisks
         {
             risks.Add(new(
                 copiesAfter < quorum ? Tone.Bad : Tone.Warn,
-                $"Every key will have {FormatReplicas(copiesAfter)} instead of the configured {ring.Replicas}."));
+                $"Every key will have {DisplayFormat.Count(copiesAfter, "replica")} instead of the configured {ring.Replicas}."));
         }
 
         if (plan.MovedReplicas > 0 && tolerableFailuresNow <= 0)
@@ -95,6 +95,4 @@ public static class ChangeRisks
     /// <summary>Returns how many more nodes can fail before some key has fewer reachable replicas than the quorum.</summary>
     private static int CountTolerableFailures(IReadOnlyList<IReadOnlyList<string>> lists, HashSet<string> unresponsive, int quorum) =>
         lists.Count == 0 ? 0 : lists.Min(owners => owners.Count(owner => !unresponsive.Contains(owner))) - quorum;
-
-    private static string FormatReplicas(int count) => count == 1 ? "1 replica" : $"{count} replicas";
 }

@@ -24,9 +24,7 @@ internal static class PlanSummary
         // Round up the theoretical minimum number of moves. It is computed from averages, so it can be fractional, and slightly above what
         // a good plan needs.
         var minimum = (int)Math.Ceiling(plan.UnavoidableReplicas);
-        var moved = plan.MovedReplicas == 1
-            ? "1 partition replica will move"
-            : string.Create(CultureInfo.InvariantCulture, $"{plan.MovedReplicas:N0} partition replicas will move");
+        var moved = $"{DisplayFormat.Count(plan.MovedReplicas, "partition replica")} will move";
         return plan.MovedReplicas <= minimum
             ? $"{moved}. This is the theoretical minimum."
             : string.Create(CultureInfo.InvariantCulture, $"{moved}; the theoretical minimum is {minimum:N0}.");

@@ -97,14 +97,7 @@ public sealed record RingChange(RingChangeKind Kind, string NodeId = "", string?
             parts.GetValueOrDefault("by"));
     }
 
-    private static string NameOf(RingChangeKind kind) => kind switch
-    {
-        RingChangeKind.Join => "join",
-        RingChangeKind.Leave => "leave",
-        RingChangeKind.Remove => "remove",
-        RingChangeKind.Replace => "replace",
-        _ => "rebalance",
-    };
+    private static string NameOf(RingChangeKind kind) => kind.ToString().ToLowerInvariant();
 
     private static string FormatParameter(string name, string? value) =>
         string.IsNullOrEmpty(value) ? "" : $"&{name}={Uri.EscapeDataString(value)}";

@@ -44,14 +44,7 @@ public sealed record ErrorTotals(IReadOnlyList<int> Statuses, IReadOnlyList<Sour
     /// <summary>Returns the numbers of errors by status, without the statuses that did not occur.</summary>
     internal static Dictionary<int, long> CountByStatus(ActivityCounters counters)
     {
-        var counts = new Dictionary<int, long>();
-        foreach (var (status, count) in counters.Operations.Values.SelectMany(operation => operation.ErrorsByStatus))
-        {
-            if (count > 0)
-            {
-                counts[status] = counts.GetValueOrDefault(status) + count;
-            }
-        }
+        var counts = counters.ErrorsByStatus.ToDictionary();
 
         var unreported = counters.Failures + counters.Rejected - counts.Values.Sum();
         if (unreported > 0)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
@@ -85,11 +86,8 @@ public static class RingGeometry
     /// <param name="partitions">The number of partitions (Q); at least 1.</param>
     public static (string First, string Last) HashRangeOf(int partition, int partitions)
     {
-        var width = (UInt128.One << 64) / (UInt128)partitions;
-        var first = (UInt128)partition * width;
-        return (Hex(first), Hex(first + width - 1));
-
-        static string Hex(UInt128 hash) => ((ulong)hash).ToString("x16", CultureInfo.InvariantCulture);
+        var (first, last) = new PartitionSpace(partitions).RingPositionRangeOf(partition);
+        return ($"{first:x16}", $"{last:x16}");
     }
 
     /// <summary>Formats a number for an SVG attribute.</summary>

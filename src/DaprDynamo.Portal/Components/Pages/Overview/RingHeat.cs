@@ -1,7 +1,5 @@
-using System.Buffers.Binary;
-using System.Numerics;
-using System.Security.Cryptography;
 using System.Text;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
@@ -16,10 +14,14 @@ public static class RingHeat
     public static IReadOnlyList<int> LevelsByRequestCount(IEnumerable<RequestTrace> requests, int partitions)
     {
         ArgumentNullException.ThrowIfNull(requests);
+        var space = new PartitionSpace(partitions);
         var counts = new double[partitions];
         foreach (var operation in requests.SelectMany(request => request.KeyOperations).Where(each => each.Key != KeyHiding.HiddenKey))
         {
-            counts[PartitionOf(operation.Key, partitions)]++;
+            if (Key.TryFromUtf8(Encoding.UTF8.GetBytes(operation.Key), out var key))
+            {
+                counts[space.PartitionOf(key)]++;
+            }
         }
 
         return ToHeatLevels(counts);
@@ -31,17 +33,6 @@ public static class RingHeat
         ArgumentNullException.ThrowIfNull(view);
         var sizes = view.Nodes.ToDictionary(node => node.NodeId, node => node.SizeBytes ?? 0, StringComparer.Ordinal);
         return ToHeatLevels([.. view.PreferenceLists.Select(list => list.Count == 0 ? 0.0 : sizes.GetValueOrDefault(list[0]))]);
-    }
-
-    /// <summary>Returns a key's partition, using the same hash as the nodes.</summary>
-    /// <param name="partitions">The number of partitions (Q), a power of two.</param>
-    public static int PartitionOf(string key, int partitions)
-    {
-        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-#pragma warning disable CA5351 // MD5 only distributes keys here; it is not used for security.
-        MD5.HashData(Encoding.UTF8.GetBytes(key), hash);
-#pragma warning restore CA5351
-        return (int)((ulong)BinaryPrimitives.ReadUInt32BigEndian(hash) >> (32 - BitOperations.Log2((uint)partitions)));
     }
 
     private static int[] ToHeatLevels(double[] amounts)

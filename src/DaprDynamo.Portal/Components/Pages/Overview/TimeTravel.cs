@@ -1,4 +1,3 @@
-using System.Globalization;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
@@ -31,10 +30,6 @@ internal sealed class TimeTravel(PortalHistory history, Action onShownChanged)
 
     /// <summary>The moment to display, which lags behind <see cref="RequestedAt"/> during a read; null for the live view.</summary>
     internal PastMoment? Shown { get; private set; }
-
-    /// <summary>Formats a time for a query string, in UTC and to the second.</summary>
-    internal static string FormatForUrl(DateTimeOffset at) =>
-        at.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Selects a past time, or the live view if the time is null.</summary>
     internal async Task SeekAsync(DateTimeOffset? at, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Layout;
+using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -82,7 +83,7 @@ public sealed class OverviewPageTests : PortalTestContext
         Cluster.Update(cluster => cluster.WithProblems());
         Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = DateTimeOffset.UtcNow });
 
-        var page = Open($"?at={TimeTravel.FormatForUrl(DateTimeOffset.UtcNow.AddMinutes(-3))}");
+        var page = Open($"?at={MetricsRange.FormatForUrl(DateTimeOffset.UtcNow.AddMinutes(-3))}");
         page.WaitForAssertion(() => Assert.Equal(5, page.FindAll("g.node").Count));
         Assert.Equal(5, page.FindAll(".nodes tbody tr").Count);
         Assert.StartsWith("Do not stop any node", page.Find(".stop-check h2").TextContent, StringComparison.Ordinal);
@@ -112,7 +113,7 @@ public sealed class OverviewPageTests : PortalTestContext
         Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = failedAt });
         var page = Open("");
         page.Click("[aria-label='Previous node event']");
-        var expectedQuery = $"at={Uri.EscapeDataString(TimeTravel.FormatForUrl(failedAt.AddSeconds(3)))}";
+        var expectedQuery = $"at={Uri.EscapeDataString(MetricsRange.FormatForUrl(failedAt.AddSeconds(3)))}";
         page.WaitForAssertion(() =>
             Assert.EndsWith(expectedQuery, Navigation.Uri, StringComparison.Ordinal));
     }
