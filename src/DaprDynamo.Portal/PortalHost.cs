@@ -196,7 +196,6 @@ public static class PortalHost
         services.AddSingleton<KeyOperationLog>();
         services.AddSingleton<HubSubscriptions>();
         services.AddPollSource<KeyOperationPoller>();
-        services.AddSingleton<HubMessageFactory>();
         services.AddPollSource<HubPublisher>();
         services.AddSignalR();
         services.AddMudServices();

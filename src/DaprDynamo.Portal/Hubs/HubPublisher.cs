@@ -14,7 +14,6 @@ namespace DaprDynamo.Portal.Hubs;
 internal sealed class HubPublisher(
     IHubContext<ClusterHub, IClusterHubClient> hub,
     HubSubscriptions subscriptions,
-    HubMessageFactory messages,
     LiveCluster cluster,
     KeyOperationLog operations,
     TimeProvider time)
@@ -57,7 +56,7 @@ internal sealed class HubPublisher(
             _ringVersion++;
         }
 
-        var message = new Lazy<RingMessage>(messages.CreateRingMessage);
+        var message = new Lazy<RingMessage>(CreateRingMessage);
         foreach (var subscriber in subscribers.Where(subscriber => subscriber.ShouldSend(_ringVersion)))
         {
             subscriber.StartSend(_ringVersion, () => hub.Clients.Client(subscriber.ConnectionId).RingChanged(message.Value));
@@ -70,7 +69,7 @@ internal sealed class HubPublisher(
         foreach (var subscriber in subscriptions.GetSubscribers(ClusterHubGroups.Traces).Where(subscriber => subscriber.ShouldSend(latest)))
         {
             var (added, lastId, missed) = operations.Entries.ReadSince(subscriber.SentVersion, MaxTraces);
-            List<TraceMessage> entries = [.. added.Select(HubMessageFactory.CreateTraceMessage)];
+            List<TraceMessage> entries = [.. added.Select(CreateTraceMessage)];
             subscriber.StartSend(lastId, () => hub.Clients.Client(subscriber.ConnectionId).TracesAdded(entries, missed));
         }
     }
@@ -90,10 +89,28 @@ internal sealed class HubPublisher(
             _activityVersion++;
         }
 
-        var message = new Lazy<ActivityMessage>(messages.CreateActivityMessage);
+        var message = new Lazy<ActivityMessage>(CreateActivityMessage);
         foreach (var subscriber in subscribers.Where(subscriber => subscriber.ShouldSend(_activityVersion)))
         {
             subscriber.StartSend(_activityVersion, () => hub.Clients.Client(subscriber.ConnectionId).ActivityTold(message.Value));
         }
+    }
+
+    private RingMessage CreateRingMessage()
+    {
+        var current = cluster.Current;
+        var nodes = current.Nodes.Select(node =>
+            new NodeMessage(node.Key, node.Value.Feed.ToString(), node.Value.FeedSince, node.Value.Error ?? node.Value.EventsError));
+        return new(current.Ring, current.Members, [.. nodes], current.Error);
+    }
+
+    private ActivityMessage CreateActivityMessage() =>
+        new(time.GetUtcNow(), [.. cluster.Current.Nodes.Values.Select(node => node.Stats).OfType<StatsResponse>()]);
+
+    /// <summary>Converts an entry of <see cref="KeyOperationLog"/>. Its ID stays the same when it gains a second node's report.</summary>
+    private static TraceMessage CreateTraceMessage(RequestTrace operation)
+    {
+        var coordination = operation.NodeReports.ElementAtOrDefault(1);
+        return new(operation.FirstAssignedId, operation.NodeId, operation.Request, coordination?.NodeId, coordination?.Request);
     }
 }

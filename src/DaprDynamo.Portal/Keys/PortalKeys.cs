@@ -44,12 +44,12 @@ internal sealed class PortalKeys(FailoverHandler nodes)
     /// Creates a key without using consensus, so concurrent callers may all succeed and create siblings. Returns false if the key already
     /// has a value.
     /// </summary>
-    public async Task<bool> CreateAsync(string key, JsonElement value, int? quorum) =>
-        (await WrapArgumentErrorsAsync(() => _client.CreateAsync(key, value, quorum: quorum))).Created;
+    public async Task<bool> CreateAsync(string key, JsonElement value) =>
+        (await WrapArgumentErrorsAsync(() => _client.CreateAsync(key, value))).Created;
 
     /// <summary>Replaces the values that the clock identifies. Concurrently written values remain as siblings.</summary>
-    public Task PutAsync(string key, JsonElement value, string clock, int? quorum) =>
-        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, ValueExpiry.Never, quorum));
+    public Task PutAsync(string key, JsonElement value, string clock) =>
+        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, ValueExpiry.Never));
 
     /// <summary>Starts an action whose writes have no condition.</summary>
     public OperatorWrites BeginWrites() => new(_client);

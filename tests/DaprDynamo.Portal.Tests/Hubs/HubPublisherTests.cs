@@ -25,7 +25,6 @@ public sealed class HubPublisherTests
         _publisher = new HubPublisher(
             _clients,
             _subscriptions,
-            new HubMessageFactory(_cluster, TimeProvider.System),
             _cluster,
             operations,
             TimeProvider.System);

@@ -72,7 +72,7 @@ public sealed class PortalKeysTests
         options ??= new PortalOptions { Nodes = ["http://n1:80", "http://n2:80"] };
         using var nodes = new FailoverHandler(
             handler, options, new LiveCluster(), new StoppedClock(), NullLogger<FailoverHandler>.Instance);
-        await new PortalKeys(nodes).PutAsync("cart", Value, "clock", quorum: null);
+        await new PortalKeys(nodes).PutAsync("cart", Value, "clock");
     }
 
     private static HttpResponseMessage Written() =>

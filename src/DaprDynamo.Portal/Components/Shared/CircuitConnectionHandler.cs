@@ -9,13 +9,13 @@ internal sealed class CircuitConnectionHandler(PageVisibility visibility) : Circ
 {
     public override Task OnConnectionUpAsync(Circuit circuit, CancellationToken cancellationToken)
     {
-        visibility.IsConnected = true;
+        visibility.SetConnected(true);
         return Task.CompletedTask;
     }
 
     public override Task OnConnectionDownAsync(Circuit circuit, CancellationToken cancellationToken)
     {
-        visibility.IsConnected = false;
+        visibility.SetConnected(false);
         return Task.CompletedTask;
     }
 }

@@ -17,15 +17,11 @@ public sealed class PageVisibility : IChangeSource, IDisposable
     /// <summary>Whether the tab is visible and connected.</summary>
     public bool IsVisible => _isVisible && _isConnected;
 
-    /// <summary>Whether the circuit is connected to the browser.</summary>
-    internal bool IsConnected
+    /// <summary>Records whether the circuit is connected to the browser.</summary>
+    internal void SetConnected(bool isConnected)
     {
-        get => _isConnected;
-        set
-        {
-            _isConnected = value;
-            _subscribers.Notify();
-        }
+        _isConnected = isConnected;
+        _subscribers.Notify();
     }
 
     /// <summary>Called by portal.js when the tab is shown or hidden.</summary>

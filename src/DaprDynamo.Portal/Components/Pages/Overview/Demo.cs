@@ -77,11 +77,11 @@ internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) :
         var outcome = "failed";
         try
         {
-            await keys.CreateAsync(ConflictKey, CreateCartJson("milk"), quorum: null);
+            await keys.CreateAsync(ConflictKey, CreateCartJson("milk"));
             var clock = (await keys.GetAsync(ConflictKey, quorum: null, CancellationToken.None)).Clock
                 ?? throw new DaprDynamoException($"Another client deleted the key {ConflictKey}. Try again.");
-            await keys.PutAsync(ConflictKey, CreateCartJson("milk", "bread"), clock, quorum: null);
-            await keys.PutAsync(ConflictKey, CreateCartJson("milk", "eggs"), clock, quorum: null);
+            await keys.PutAsync(ConflictKey, CreateCartJson("milk", "bread"), clock);
+            await keys.PutAsync(ConflictKey, CreateCartJson("milk", "eggs"), clock);
             outcome = "done";
         }
         finally
@@ -133,7 +133,7 @@ internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) :
             await Parallel.ForEachAsync(
                 Enumerable.Range(0, KeyCount),
                 new ParallelOptions { MaxDegreeOfParallelism = MaxWriters, CancellationToken = run.Token },
-                async (number, _) => await keys.CreateAsync(CreateSampleKey(number), CreateSampleValue(number), quorum: null));
+                async (number, _) => await keys.CreateAsync(CreateSampleKey(number), CreateSampleValue(number)));
             for (var until = time.GetUtcNow() + TrafficDuration; time.GetUtcNow() < until;)
             {
                 await SendRequestAsync(Random.Shared.Next(KeyCount));
@@ -168,7 +168,7 @@ internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) :
             var read = await keys.GetAsync(CreateSampleKey(number), quorum: null, CancellationToken.None);
             if (read.Clock is { } clock && Random.Shared.NextDouble() > ReadRequestFraction)
             {
-                await keys.PutAsync(CreateSampleKey(number), CreateSampleValue(number), clock, quorum: null);
+                await keys.PutAsync(CreateSampleKey(number), CreateSampleValue(number), clock);
             }
         }
         catch (DaprDynamoException)

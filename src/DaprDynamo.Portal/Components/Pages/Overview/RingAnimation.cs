@@ -8,10 +8,6 @@ public sealed record RingMove(int Partition, string FromId, string ToId);
 /// <summary>The animation state of a ring change: the replicas that move, and how many are shown as arrived.</summary>
 public sealed record RingAnimation
 {
-    private RingAnimation()
-    {
-    }
-
     /// <summary>The preference lists before the change.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsBefore { get; init; }
 
