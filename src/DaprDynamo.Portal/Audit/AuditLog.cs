@@ -31,7 +31,6 @@ public sealed class AuditLog : IChangeSource
     /// <summary>Creates an audit log in the portal's data directory.</summary>
     public AuditLog(PortalOptions options, LiveCluster cluster, TimeProvider time, ILogger<AuditLog> logger)
     {
-        ArgumentNullException.ThrowIfNull(options);
         var folder = options.EffectiveDataDirectory;
         _userActionsFile = new AuditFile(folder, "audit");
         _failedAuthenticationsFile = new AuditFile(folder, "audit.strangers");
@@ -54,7 +53,6 @@ public sealed class AuditLog : IChangeSource
     /// <param name="outcome">A description of the result.</param>
     public Task WriteAsync(ClaimsPrincipal user, string what, string outcome)
     {
-        ArgumentNullException.ThrowIfNull(user);
         return WriteAsync(NameOf(user), what, outcome, ClientOrigin.GetIpAddress(user));
     }
 
@@ -73,7 +71,6 @@ public sealed class AuditLog : IChangeSource
     /// <returns>The entry to pass to <see cref="EndAsync"/>.</returns>
     public async Task<AuditEntry> BeginAsync(ClaimsPrincipal user, string what, string serializedAction)
     {
-        ArgumentNullException.ThrowIfNull(user);
         var entry = new AuditEntry(_time.GetUtcNow(), NameOf(user), what, "started")
         {
             From = ClientOrigin.GetIpAddress(user),
@@ -88,7 +85,6 @@ public sealed class AuditLog : IChangeSource
     /// <summary>Records the outcome of a long-running action.</summary>
     public Task EndAsync(AuditEntry started, string outcome)
     {
-        ArgumentNullException.ThrowIfNull(started);
         return StoreAsync(started with { Outcome = outcome, EndedAt = _time.GetUtcNow() });
     }
 

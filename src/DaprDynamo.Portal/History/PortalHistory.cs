@@ -30,8 +30,6 @@ public sealed class PortalHistory : IDisposable
     /// <summary>Opens the history in the portal's data directory, or in memory if that fails.</summary>
     public PortalHistory(LiveStores stores, PortalOptions options, TimeProvider time, ILogger<PortalHistory> logger)
     {
-        ArgumentNullException.ThrowIfNull(stores);
-        ArgumentNullException.ThrowIfNull(options);
         _cluster = stores.Cluster;
         _time = time;
         _clockJumpDetector = new ClockJumpDetector(time);

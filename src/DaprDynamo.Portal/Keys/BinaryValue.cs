@@ -69,7 +69,6 @@ public sealed record BinaryValue(string Path, string DeclaredType, ReadOnlyMemor
     /// </summary>
     public string ToFileName(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         var letters = key.TakeLast(MaxFileNameLength).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-');
         var name = string.Concat(letters).Trim('-');
         return $"{(name.Length == 0 ? "value" : name)}.{ImageFormat ?? (IsText ? "txt" : "bin")}";

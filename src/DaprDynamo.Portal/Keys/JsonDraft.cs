@@ -24,7 +24,6 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
     /// <summary>Parses and validates the text.</summary>
     public static JsonDraft Of(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         if (string.IsNullOrWhiteSpace(text))
         {
             return new(null, "Enter a JSON value.", 0);

@@ -87,7 +87,6 @@ public sealed class JsonLines
     /// <param name="folded">The indexes of the opening lines of the collapsed objects and arrays.</param>
     public IReadOnlyList<int> VisibleLines(IReadOnlySet<int> folded)
     {
-        ArgumentNullException.ThrowIfNull(folded);
         var shown = new List<int>(folded.Count == 0 ? _lines.Count : 64);
         for (var number = 0; number < _lines.Count; number++)
         {

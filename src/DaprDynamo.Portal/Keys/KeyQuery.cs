@@ -56,7 +56,6 @@ public sealed partial record KeyQuery
     /// <summary>Whether a key matches the prefix and the search text.</summary>
     public bool MatchesPrefixAndSearch(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         return Matches(key, SearchParts);
     }
 

@@ -21,8 +21,6 @@ public static class KeySnippets
     /// <param name="needsToken">Whether the store requires a token.</param>
     public static IReadOnlyList<KeySnippet> Of(string key, Uri node, string appId, bool needsToken)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(node);
         if (DaprSnippets.Of(key) is { } daprSnippets)
         {
             return daprSnippets;

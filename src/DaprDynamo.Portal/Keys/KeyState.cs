@@ -11,7 +11,6 @@ public sealed record KeyState
     /// <summary>Creates the state from a read and the replicas' copies.</summary>
     public KeyState(Versioned<JsonElement> current, IReadOnlyList<ComparedReplica> replicas)
     {
-        ArgumentNullException.ThrowIfNull(current);
         Current = current;
         Replicas = replicas;
         var records = replicas.Select(replica => replica.Replica?.Record).OfType<ReplicaRecordResponse>();

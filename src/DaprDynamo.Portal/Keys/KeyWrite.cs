@@ -14,8 +14,6 @@ public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int 
     /// <param name="maxKeys">The maximum number of keys.</param>
     public static IReadOnlyList<KeyWrite> LatestOf(IReadOnlyList<RequestTrace> traces, int maxKeys)
     {
-        ArgumentNullException.ThrowIfNull(traces);
-
         // Nodes report their traces in batches, so the newest writes are near the end of the list but not in order.
         const int MaxComparedWrites = 500;
         var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => WritesOf(traces[^fromEnd]))

@@ -21,7 +21,6 @@ public sealed class ParsedCausalContext
     /// <summary>Parses a context. Malformed entries are skipped.</summary>
     public static ParsedCausalContext Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var context = new ParsedCausalContext();
         var halves = text.Split("}+{", 2);
         foreach (var (actor, counter) in DotsOf(halves[0]))
@@ -40,7 +39,6 @@ public sealed class ParsedCausalContext
     /// <summary>Returns the ID of the node that created a dot; the whole text if it contains no slash.</summary>
     public static string NodeOf(string dot)
     {
-        ArgumentNullException.ThrowIfNull(dot);
         return dot.Split('/', 2)[0];
     }
 
@@ -55,7 +53,6 @@ public sealed class ParsedCausalContext
     /// <summary>Whether this context contains every dot of the other context.</summary>
     public bool Descends(ParsedCausalContext other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         return other._contiguousCounterByActor.All(entry => ContainsAllUpTo(entry.Key, entry.Value))
             && other._nonContiguousDots.All(single => Contains(single.Actor, single.Counter));
     }

@@ -42,8 +42,6 @@ public static class ReplicaComparison
     public static IReadOnlyList<ComparedReplica> CompareCopies(
         IReadOnlyList<string> primaries, IReadOnlyDictionary<string, ReplicaResponse?> responses)
     {
-        ArgumentNullException.ThrowIfNull(primaries);
-        ArgumentNullException.ThrowIfNull(responses);
         var contexts = responses.Where(node => node.Value?.Record is not null)
             .ToDictionary(node => node.Key, node => ParsedCausalContext.Parse(node.Value!.Record!.Context), StringComparer.Ordinal);
         var owners = primaries.Select((nodeId, index) => Compare(nodeId, index));

@@ -20,7 +20,6 @@ public sealed record SiblingField(string Path, IReadOnlyList<string?> Values, st
     /// <summary>Shortens one of the field's values around its first difference from the most similar sibling.</summary>
     public string ExcerptOf(string value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         var others = Values.OfType<string>().Where(other => other != value);
         var firstDifference = others.Select(other => value.AsSpan().CommonPrefixLength(other)).DefaultIfEmpty().Max();
         var start = firstDifference < MaxExcerptLength - ExcerptContextLength ? 0 : firstDifference - ExcerptContextLength;
@@ -48,7 +47,6 @@ public sealed class SiblingChoice
     /// <param name="siblings">The values, one or more.</param>
     public SiblingChoice(IReadOnlyList<JsonElement> siblings)
     {
-        ArgumentNullException.ThrowIfNull(siblings);
         _comparisonTreeRoot = Compare("", [.. siblings.Select(sibling => (JsonElement?)sibling)]);
     }
 

@@ -11,8 +11,6 @@ public static class SiblingOrigins
     /// <param name="records">The replicas' records of the key.</param>
     public static IReadOnlyList<string?> FindDots(IReadOnlyList<JsonElement> siblings, IEnumerable<ReplicaRecordResponse> records)
     {
-        ArgumentNullException.ThrowIfNull(siblings);
-        ArgumentNullException.ThrowIfNull(records);
         var left = records.SelectMany(record => record.Dots.Zip(record.Values))
             .DistinctBy(write => write.First, StringComparer.Ordinal).ToList();
         return [.. siblings.Select(Take)];

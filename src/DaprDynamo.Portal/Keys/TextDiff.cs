@@ -40,8 +40,6 @@ public static class TextDiff
     /// <summary>Returns the diff between two texts.</summary>
     public static IReadOnlyList<DiffLine> Of(string before, string after)
     {
-        ArgumentNullException.ThrowIfNull(before);
-        ArgumentNullException.ThrowIfNull(after);
         var old = before.Split('\n');
         var now = after.Split('\n');
         var start = old.AsSpan().CommonPrefixLength(now);

@@ -33,7 +33,6 @@ public sealed record ValueDraft(string Key, string OriginalText, string Text)
     /// </summary>
     public static ValueDraft Restore(string key, string baseHash, string text, KeyState now)
     {
-        ArgumentNullException.ThrowIfNull(now);
         return HashOf(now.Text) == baseHash ? new(key, now.Text, text) : new(key, "", text) { NewerStoredState = now };
     }
 
@@ -43,7 +42,6 @@ public sealed record ValueDraft(string Key, string OriginalText, string Text)
     /// </summary>
     public ValueDraft WithConflictCheckedAgainst(KeyState now)
     {
-        ArgumentNullException.ThrowIfNull(now);
         return now.Text == OriginalText || now.Text == IndentedText
             ? this with { OriginalText = now.Text, NewerStoredState = null }
             : this with { NewerStoredState = now };

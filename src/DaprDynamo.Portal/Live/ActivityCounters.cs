@@ -72,7 +72,6 @@ public sealed record ActivityCounters
     /// <param name="ignoredPortalId">The portal whose errors are left out, because it counts them itself; null for none.</param>
     public static ActivityCounters Of(StatsResponse stats, string? ignoredPortalId = null)
     {
-        ArgumentNullException.ThrowIfNull(stats);
         return new ActivityCounters
         {
             Operations = stats.Requests is { } requests ? OperationsOf(requests, ignoredPortalId) : NoOperations,
@@ -91,7 +90,6 @@ public sealed record ActivityCounters
     /// <summary>Adds up the counters of several nodes or intervals.</summary>
     public static ActivityCounters Sum(IReadOnlyCollection<ActivityCounters> parts)
     {
-        ArgumentNullException.ThrowIfNull(parts);
         return parts.Count == 1 ? parts.First() : new ActivityCounters
         {
             Operations = SumByOperation(parts.SelectMany(part => part.Operations).Select(operation => (operation.Key, operation.Value))),
@@ -110,7 +108,6 @@ public sealed record ActivityCounters
     /// <summary>Returns the increase of each counter since an earlier sample.</summary>
     public ActivityCounters Since(ActivityCounters earlier)
     {
-        ArgumentNullException.ThrowIfNull(earlier);
         return new ActivityCounters
         {
             Operations = Operations.ToImmutableSortedDictionary(

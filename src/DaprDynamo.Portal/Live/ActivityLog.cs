@@ -77,7 +77,6 @@ public sealed class ActivityLog : IChangeSource
     /// <param name="at">When the statistics were received.</param>
     public void Add(string nodeId, StatsResponse stats, DateTimeOffset at)
     {
-        ArgumentNullException.ThrowIfNull(stats);
         var sample = ActivitySample.Of(stats, at, PortalErrors.PortalId);
         Update(at, () => _recorder.AddSample(nodeId, sample));
     }

@@ -76,7 +76,6 @@ public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nod
     /// <summary>Returns a counter's rate per second, summed over the nodes; null if the step has no data.</summary>
     public double? PerSecond(Func<ActivityCounters, long> count)
     {
-        ArgumentNullException.ThrowIfNull(count);
         return HasData ? Nodes.Sum(node => count(node.Counters) / node.CoveredSeconds) : null;
     }
 

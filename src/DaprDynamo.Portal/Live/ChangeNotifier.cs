@@ -18,7 +18,6 @@ public sealed class ChangeNotifier : IChangeSource
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged)
     {
-        ArgumentNullException.ThrowIfNull(onChanged);
         var subscription = new Subscription(this, onChanged);
         ImmutableInterlocked.Update(ref _subscriptions, subscriptions => subscriptions.Add(subscription));
         return subscription;

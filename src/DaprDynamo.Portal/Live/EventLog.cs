@@ -21,7 +21,6 @@ public sealed class EventLog : IChangeSource
     /// <summary>Adds an event that a node reported. Every node reports each step of a change, so repeats are dropped.</summary>
     public void Add(string nodeId, TelemetryEvent telemetryEvent)
     {
-        ArgumentNullException.ThrowIfNull(telemetryEvent);
         lock (_lock)
         {
             var events = _events;

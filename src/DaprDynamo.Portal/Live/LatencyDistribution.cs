@@ -27,7 +27,6 @@ public sealed class LatencyDistribution
     /// <param name="buckets">Each bucket's upper bound in milliseconds, and its number of samples.</param>
     public static LatencyDistribution Of(IEnumerable<(double UpToMs, long Count)> buckets)
     {
-        ArgumentNullException.ThrowIfNull(buckets);
         Bucket[] sorted = [.. buckets.Select(static bucket => new Bucket(bucket.UpToMs, bucket.Count))];
         Array.Sort(sorted, static (one, other) => one.UpToMs.CompareTo(other.UpToMs));
         var sums = new List<Bucket>(sorted.Length);
@@ -38,7 +37,6 @@ public sealed class LatencyDistribution
     /// <summary>Merges several histograms.</summary>
     public static LatencyDistribution Sum(IEnumerable<LatencyDistribution> parts)
     {
-        ArgumentNullException.ThrowIfNull(parts);
         var filled = parts.Where(static part => part.Count > 0).ToList();
         if (filled.Count <= 1)
         {
@@ -62,7 +60,6 @@ public sealed class LatencyDistribution
     /// <summary>Returns the samples that were added since an earlier cumulative histogram.</summary>
     public LatencyDistribution Since(LatencyDistribution earlier)
     {
-        ArgumentNullException.ThrowIfNull(earlier);
         var differences = new List<Bucket>(_buckets.Length);
         Merge(_buckets, earlier._buckets, sign: -1, differences);
         return FromSums(differences);

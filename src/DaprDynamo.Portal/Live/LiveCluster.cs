@@ -19,7 +19,6 @@ public sealed class LiveCluster : IChangeSource
     /// <summary>Atomically replaces the snapshot with one that is derived from it.</summary>
     public void Update(Func<ClusterSnapshot, ClusterSnapshot> change)
     {
-        ArgumentNullException.ThrowIfNull(change);
         lock (_lock)
         {
             _current = change(_current);

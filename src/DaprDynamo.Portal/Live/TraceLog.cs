@@ -67,7 +67,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     /// <summary>Adds the requests that a node reported.</summary>
     public void Add(string nodeId, IEnumerable<RequestEvent> requests)
     {
-        ArgumentNullException.ThrowIfNull(requests);
         var addedWeight = 0;
         foreach (var request in requests)
         {
@@ -103,7 +102,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     /// <param name="limit">The maximum number of traces.</param>
     public IReadOnlyList<RequestTrace> Read(Func<RequestTrace, bool> accepts, int limit = int.MaxValue)
     {
-        ArgumentNullException.ThrowIfNull(accepts);
         return [.. Current.Reverse().Where(accepts).OrderByDescending(static trace => trace.At)
             .Take(limit)];
     }

@@ -9,8 +9,6 @@ public static class ChartCsv
     /// <summary>Writes one row per time step, with times in UTC. Missing values are empty cells.</summary>
     public static string Format(TimeAxis times, IReadOnlyList<ChartLine> lines)
     {
-        ArgumentNullException.ThrowIfNull(times);
-        ArgumentNullException.ThrowIfNull(lines);
         var text = new StringBuilder().Append("time").AppendJoin("", lines.Select(line => "," + line.Name)).Append("\r\n");
         for (var index = 0; index < times.Count; index++)
         {

@@ -41,8 +41,6 @@ public sealed record SeriesStyle(string ColorClass, int Pattern)
     /// </summary>
     public static SeriesStyle OfOperation(string operation)
     {
-        ArgumentNullException.ThrowIfNull(operation);
-
         // All hues are taken, so transactions share that of the rarest operation, the delete by prefix.
         if (operation == KeyOperationNames.Transaction)
         {

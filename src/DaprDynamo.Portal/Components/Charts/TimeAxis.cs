@@ -37,7 +37,6 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
     /// </summary>
     public string Format(DateTimeOffset at, BrowserZone zone)
     {
-        ArgumentNullException.ThrowIfNull(zone);
         var date = Length > TimeSpan.FromHours(12) ? "MMM d, " : "";
         var offset = zone.OffsetAt(Start) == zone.OffsetAt(End) ? "" : " 'UTC'zzz";
         return zone.Format(at, $"{date}HH:mm:ss{offset}");
@@ -49,7 +48,6 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
     /// <summary>Returns the tick labels and their positions, from 0 at the first step to 1 at the last.</summary>
     public IReadOnlyList<(double Position, string Text)> Ticks(BrowserZone zone)
     {
-        ArgumentNullException.ThrowIfNull(zone);
         var duration = Step * (Count - 1);
         if (duration <= TimeSpan.Zero)
         {

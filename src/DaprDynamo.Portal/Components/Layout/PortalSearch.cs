@@ -65,7 +65,6 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
     /// <param name="cancellationToken">Cancelled when a newer search supersedes this one.</param>
     public async Task<IReadOnlyList<SearchResult>> FindAsync(string text, bool mayChange, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var term = text.Trim();
         var pages = FindPages(term);
         var changes = mayChange ? FindRingChanges(term) : [];
@@ -81,7 +80,6 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
     /// <summary>Returns the results for a user who may see no keys: only health pages, nodes and partitions.</summary>
     public IReadOnlyList<SearchResult> FindForMonitor(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var term = text.Trim();
         var pages = FindPages(term).Where(page => NavigationRail.IsHealthPage(page.Href));
         return term.Length == 0 ? [.. pages] : [.. pages, .. FindNodes(term), .. FindPartitions(term)];

@@ -16,14 +16,12 @@ public static class NodePalette
     /// </summary>
     public static string ClassOf(string nodeId)
     {
-        ArgumentNullException.ThrowIfNull(nodeId);
         return string.Create(CultureInfo.InvariantCulture, $"node-hue-{(TrailingNumberOrHashOf(nodeId) + HueCount - 1) % HueCount}");
     }
 
     /// <summary>Abbreviates a node ID for the ring diagram, to its trailing number or its first two characters.</summary>
     public static string ShortNameOf(string nodeId)
     {
-        ArgumentNullException.ThrowIfNull(nodeId);
         var digits = TrailingDigits(nodeId);
         return digits.Length is > 0 and <= 3 ? digits : nodeId[..Math.Min(2, nodeId.Length)];
     }

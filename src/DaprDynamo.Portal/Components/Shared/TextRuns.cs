@@ -38,14 +38,12 @@ public static class TextRuns
     /// <summary>Splits a key. Spaces at either end and repeated spaces count as hidden.</summary>
     public static IReadOnlyList<TextRun> OfKey(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         return Split(key, isKey: true);
     }
 
     /// <summary>Splits a line of a value. Spaces count as ordinary characters, because quotation marks enclose those that matter.</summary>
     public static IReadOnlyList<TextRun> OfValue(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return Split(text, isKey: false);
     }
 
@@ -55,7 +53,6 @@ public static class TextRuns
     /// </summary>
     public static string? SpellOut(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         var runs = SplitByKind(key, 0, key.Length, isKey: true);
         if (runs.All(run => run.Kind == TextRunKind.Ascii))
         {

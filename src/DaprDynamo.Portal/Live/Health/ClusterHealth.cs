@@ -90,8 +90,6 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     /// <param name="ofPortal">The portal's own problems, besides its errors.</param>
     public static ClusterHealth? Evaluate(ClusterSnapshot cluster, RecentErrors errors, params IEnumerable<ClusterProblem> ofPortal)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
-        ArgumentNullException.ThrowIfNull(errors);
         var assessment = cluster.Assess().With(errors.ListProblemsOfPortal().Concat(ofPortal));
         var isIncomplete = cluster.Ring is null || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
         var progress = ClusterStart.DescribeProgress(cluster);

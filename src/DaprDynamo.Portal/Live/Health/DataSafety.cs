@@ -36,7 +36,6 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
 
     public static DataSafety Of(ClusterSnapshot cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         var assessment = cluster.Assess();
         if (cluster.Error is not null || assessment.Level == HealthLevel.Unreachable)
         {

@@ -56,8 +56,6 @@ public sealed record ChangeProgress(
     /// <param name="cluster">The current snapshot.</param>
     public static ChangeProgress Of(RingChange change, ClusterSnapshot cluster)
     {
-        ArgumentNullException.ThrowIfNull(change);
-        ArgumentNullException.ThrowIfNull(cluster);
         var members = cluster.Members?.Members ?? [];
         var member = members.FirstOrDefault(member => member.NodeId == change.ChangingNodeId);
         var progress = change.Kind switch

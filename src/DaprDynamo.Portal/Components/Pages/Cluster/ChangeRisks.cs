@@ -20,9 +20,6 @@ public static class ChangeRisks
     /// <param name="cluster">The current snapshot.</param>
     public static IReadOnlyList<ChangeRisk> Assess(RingChange change, PlanResponse plan, ClusterSnapshot cluster)
     {
-        ArgumentNullException.ThrowIfNull(change);
-        ArgumentNullException.ThrowIfNull(plan);
-        ArgumentNullException.ThrowIfNull(cluster);
         if (cluster is not { Ring: { } ring, Members: { } members })
         {
             return [];

@@ -95,7 +95,6 @@ public sealed record MemberView
     /// <param name="zone">The time zone in which times are displayed.</param>
     public static IReadOnlyList<MemberView> Of(PortalSnapshot snapshot, BrowserZone zone)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         var startTimes = snapshot.Activity.LatestNodeSamples.ToDictionary(
             sample => sample.NodeId,
             DateTimeOffset? (sample) => sample.ReportedAt.AddSeconds(-sample.UptimeSeconds),
@@ -113,7 +112,6 @@ public sealed record MemberView
     /// <param name="zone">The time zone of a time in <see cref="Reason"/>; null if the reason is not displayed.</param>
     public static IReadOnlyList<MemberView> Of(ClusterSnapshot snapshot, ActivityStep? lastMinute = null, BrowserZone? zone = null)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         var loads = (snapshot.Ring?.Members ?? []).ToDictionary(member => member.NodeId, StringComparer.Ordinal);
         var mean = loads.Values.Where(load => load.ReplicaPartitions > 0).Select(load => load.ReplicaPartitions).DefaultIfEmpty(0)
             .Average();

@@ -23,7 +23,6 @@ public sealed class RingChangeStarter(
     /// </summary>
     public bool RequiresManualStart(RingChange change)
     {
-        ArgumentNullException.ThrowIfNull(change);
         return change.Kind == RingChangeKind.Replace || (change.Kind == RingChangeKind.Join && starter is null);
     }
 
@@ -35,8 +34,6 @@ public sealed class RingChangeStarter(
     /// <exception cref="DaprDynamoException">The user is not authorized, or the cluster did not accept the change.</exception>
     public async Task<TrackedChange> BeginAsync(ClaimsPrincipal user, RingChange change, bool isForced)
     {
-        ArgumentNullException.ThrowIfNull(user);
-        ArgumentNullException.ThrowIfNull(change);
         try
         {
             await AuthorizeAsync(user);

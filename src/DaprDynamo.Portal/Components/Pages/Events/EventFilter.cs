@@ -44,7 +44,6 @@ public sealed record EventFilter(Tone? Tone = null, string? NodeId = null, Event
     /// <summary>Whether an event meets the conditions.</summary>
     public bool Accepts(TimelineEvent timelineEvent)
     {
-        ArgumentNullException.ThrowIfNull(timelineEvent);
         return (Tone is null || timelineEvent.Tone == Tone) && (Kind is null || timelineEvent.Kind == Kind)
             && (NodeId is null || timelineEvent.NodeIds.Contains(NodeId))
             && (Search ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries).All(word => Mentions(timelineEvent, word));

@@ -31,7 +31,6 @@ public sealed class EventTimeline
     /// <param name="incidents">The incidents. They replace the nodes' reports of the same outages and of the resulting hints.</param>
     public static IReadOnlyList<TimelineEvent> Of(IReadOnlyList<ClusterEvent> events, IReadOnlyList<Incident> incidents)
     {
-        ArgumentNullException.ThrowIfNull(events);
         var timeline = new EventTimeline(incidents);
         var oldestFirst = events.OrderBy(clusterEvent => clusterEvent.Payload.At).ToList();
         foreach (var clusterEvent in oldestFirst)

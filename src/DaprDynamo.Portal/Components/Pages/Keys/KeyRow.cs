@@ -24,8 +24,6 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
     public static IReadOnlyList<KeyRow> BuildFlatRows(
         IReadOnlyList<ListedKeyResponse> keys, IReadOnlyList<KeyRow> previousRows, bool isReversed = false)
     {
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentNullException.ThrowIfNull(previousRows);
         var order = ListingOrder.Of(isReversed);
         var rows = new KeyRow[keys.Count];
         var previousIndex = 0;
@@ -59,9 +57,6 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
     public static IReadOnlyList<KeyRow> BuildTreeRows(
         IReadOnlyList<ListedKeyResponse> entries, string prefix, FolderDelimiters delimiters, IReadOnlySet<string> open)
     {
-        ArgumentNullException.ThrowIfNull(entries);
-        ArgumentNullException.ThrowIfNull(delimiters);
-        ArgumentNullException.ThrowIfNull(open);
         List<KeyRow> rows = [];
         AddLevel(entries, delimiters.InnermostFolderOf(prefix), depth: 0);
         return rows;

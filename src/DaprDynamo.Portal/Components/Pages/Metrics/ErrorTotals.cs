@@ -14,7 +14,6 @@ public sealed record ErrorTotals(IReadOnlyList<int> Statuses, IReadOnlyList<Sour
     /// <summary>Sums the errors of a range, which is represented as a single time step.</summary>
     public static ErrorTotals Of(ActivityStep total)
     {
-        ArgumentNullException.ThrowIfNull(total);
         List<SourceErrors> sources =
         [
             .. total.Nodes.OrderBy(node => node.IsPortal).ThenBy(node => node.NodeId, NodePalette.NaturalOrder)

@@ -19,8 +19,6 @@ public sealed class MetricsView
     /// <param name="to">The end of the range.</param>
     public MetricsView(MetricsQuery query, ActivityWindow window, IReadOnlyList<TimelineEvent> events, DateTimeOffset to)
     {
-        ArgumentNullException.ThrowIfNull(query);
-        ArgumentNullException.ThrowIfNull(window);
         List<ActivityStep> steps = [.. window.Steps.Select(step => FilterByOperation(step, query.Operation))];
         var unfilteredTotal = window.MergeLatestSteps(steps.Count);
         Query = query;

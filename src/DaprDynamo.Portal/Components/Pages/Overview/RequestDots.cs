@@ -14,7 +14,6 @@ public sealed record RequestDots(string From, IReadOnlyList<string> To, bool Fai
     /// <summary>Creates the ring diagram's animation of the request that a trace describes.</summary>
     public static RequestDots Of(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         var asked = trace.NodeReports.SelectMany(part => part.Request.Calls).Select(call => call.NodeId);
         return new(
             trace.NodeId,

@@ -33,8 +33,6 @@ public sealed record RingAnimation
     /// <summary>Computes the moves between two sets of preference lists; returns null if nothing moves.</summary>
     public static RingAnimation? Between(IReadOnlyList<IReadOnlyList<string>> before, IReadOnlyList<IReadOnlyList<string>> after)
     {
-        ArgumentNullException.ThrowIfNull(before);
-        ArgumentNullException.ThrowIfNull(after);
         var moves = before.Zip(after).Index().SelectMany(list => MovesOf(list.Index, list.Item.First, list.Item.Second))
             .GroupBy(move => move.ToId, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => (IReadOnlyList<RingMove>)[.. group], StringComparer.Ordinal);
@@ -52,7 +50,6 @@ public sealed record RingAnimation
     /// <param name="minFrameCount">The minimum number of frames for the whole animation.</param>
     public RingAnimation Advance(Func<string, int> copiedReplicaCountOf, int minFrameCount)
     {
-        ArgumentNullException.ThrowIfNull(copiedReplicaCountOf);
         return this with { ArrivedReplicaCountByNode = Moves.Keys.ToDictionary(nodeId => nodeId, NextArrived, StringComparer.Ordinal) };
 
         int NextArrived(string nodeId)

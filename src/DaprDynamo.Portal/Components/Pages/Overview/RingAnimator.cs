@@ -29,7 +29,6 @@ public sealed class RingAnimator
     /// <param name="frameInterval">The interval between frames.</param>
     public void Advance(ClusterSnapshot cluster, TimeSpan frameInterval)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         LagsBehindCluster = false;
         if (cluster.Ring is not { } ring)
         {

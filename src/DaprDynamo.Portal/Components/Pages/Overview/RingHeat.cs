@@ -13,7 +13,6 @@ public static class RingHeat
     /// <summary>Computes each partition's heat map level from the number of recent requests to it.</summary>
     public static IReadOnlyList<int> LevelsByRequestCount(IEnumerable<RequestTrace> requests, int partitions)
     {
-        ArgumentNullException.ThrowIfNull(requests);
         var space = new PartitionSpace(partitions);
         var counts = new double[partitions];
         foreach (var operation in requests.SelectMany(request => request.KeyOperations).Where(each => each.Key != KeyHiding.HiddenKey))
@@ -30,7 +29,6 @@ public static class RingHeat
     /// <summary>Computes each partition's heat map level from the store size of the node that is its primary replica.</summary>
     public static IReadOnlyList<int> LevelsByStoreSize(RingView view)
     {
-        ArgumentNullException.ThrowIfNull(view);
         var sizes = view.Nodes.ToDictionary(node => node.NodeId, node => node.SizeBytes ?? 0, StringComparer.Ordinal);
         return ToHeatLevels([.. view.PreferenceLists.Select(list => list.Count == 0 ? 0.0 : sizes.GetValueOrDefault(list[0]))]);
     }

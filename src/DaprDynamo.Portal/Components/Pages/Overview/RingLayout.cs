@@ -63,8 +63,6 @@ public sealed class RingLayout
         IReadOnlyList<IReadOnlyList<string>> preferenceLists,
         IReadOnlyList<IReadOnlyList<string>>? listsAfter = null)
     {
-        ArgumentNullException.ThrowIfNull(nodeIds);
-        ArgumentNullException.ThrowIfNull(preferenceLists);
         var positions = nodeIds.Index().ToDictionary(node => node.Item, node => node.Index, StringComparer.Ordinal);
         var owned = preferenceLists.Index().Where(list => list.Item.Count > 0)
             .OrderBy(list => Distance(list.Item, 1)).ThenBy(list => Distance(list.Item, 2)).ThenBy(list => list.Index)
@@ -134,7 +132,6 @@ public sealed class RingLayout
     /// </summary>
     public IReadOnlyList<RingRun> MergeIntoSegments(Func<int, int> levelOf)
     {
-        ArgumentNullException.ThrowIfNull(levelOf);
         var runs = new List<RingRun>();
         foreach (var arc in Arcs)
         {

@@ -16,7 +16,6 @@ public static class RingPaths
     /// <summary>Returns a path along segments of a circle, to be drawn with a wide stroke.</summary>
     public static string Along(IEnumerable<RingRun> runs, double radius)
     {
-        ArgumentNullException.ThrowIfNull(runs);
         var arc = $"A{RingGeometry.FormatNumber(radius)} {RingGeometry.FormatNumber(radius)} 0 0 1 ";
         var path = new StringBuilder();
         foreach (var run in runs)
@@ -37,7 +36,6 @@ public static class RingPaths
     /// <summary>Returns one path per node that covers its copies on all tracks except the primary's.</summary>
     public static IReadOnlyList<(string NodeId, string Path)> OfSecondaryCopies(RingView view)
     {
-        ArgumentNullException.ThrowIfNull(view);
         var levels = view.Nodes.Index().ToDictionary(node => node.Item.NodeId, node => node.Index + 1, StringComparer.Ordinal);
         var paths = Enumerable.Range(1, view.TrackCount - 1).SelectMany(track => view.Layout
             .MergeIntoSegments(partition => view.ReplicaAt(partition, track) is { } nodeId ? levels[nodeId] : 0)
@@ -53,7 +51,6 @@ public static class RingPaths
     /// <summary>Returns the radial lines between partitions; an empty path if there are too many partitions to tell apart.</summary>
     public static string OfSeparators(RingLayout layout)
     {
-        ArgumentNullException.ThrowIfNull(layout);
         var angles = layout.Arcs.SelectMany(arc => Enumerable.Range(1, Math.Max(0, arc.Partitions.Count - 1))
             .Select(position => arc.Start + (arc.Length * position / arc.PartitionCapacity))).ToList();
         return angles.Count > MaxSeparatedPartitions

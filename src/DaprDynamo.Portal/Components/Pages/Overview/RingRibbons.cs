@@ -18,8 +18,6 @@ public static class RingRibbons
     /// <summary>Computes the lines for a ring change.</summary>
     public static IReadOnlyList<RingRibbon> Of(RingAnimation motion, RingLayout layout)
     {
-        ArgumentNullException.ThrowIfNull(motion);
-        ArgumentNullException.ThrowIfNull(layout);
         var samplingInterval = (motion.MoveCount + MaxRibbons - 1) / MaxRibbons;
         var moves = motion.Moves.Values.SelectMany(node => node.Index()).Where(move => move.Index % samplingInterval == 0)
             .Select(move => (move.Item.FromId, move.Item.ToId, MoveIndex: move.Index)).ToList();

@@ -69,7 +69,6 @@ public sealed record RingView
     public static RingView? Of(
         ClusterSnapshot snapshot, RingAnimation? animation = null, RingView? before = null, ClusterAssessment? assessment = null)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         if (snapshot is not { Ring: { } ring, Members: { } members })
         {
             return null;

@@ -24,7 +24,6 @@ public sealed record Sparkline(string Path, string Area)
     /// <summary>Creates a sparkline from values that are ordered oldest first, with null for missing data.</summary>
     public static Sparkline Of(IReadOnlyList<double?> values)
     {
-        ArgumentNullException.ThrowIfNull(values);
         var known = values.SkipWhile(value => value is null).Count();
         values = [.. values.TakeLast(Math.Max(known, MinTimeSteps))];
         var max = Math.Max(values.Max() ?? 0, double.Epsilon);

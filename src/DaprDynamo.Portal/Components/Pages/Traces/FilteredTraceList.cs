@@ -28,7 +28,6 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
     /// <summary>Returns the traces with a higher ID than <paramref name="lastId"/> from a list in ascending order of IDs.</summary>
     public static List<RequestTrace> AddedSince(IReadOnlyList<RequestTrace> log, long lastId)
     {
-        ArgumentNullException.ThrowIfNull(log);
         var first = log.Count;
         while (first > 0 && log[first - 1].Id > lastId)
         {
@@ -41,8 +40,6 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
     /// <summary>Merges two lists of traces that are ordered newest first. At equal times, those of the second list come first.</summary>
     public static List<RequestTrace> Merge(IReadOnlyList<RequestTrace> traces, IReadOnlyList<RequestTrace> added)
     {
-        ArgumentNullException.ThrowIfNull(traces);
-        ArgumentNullException.ThrowIfNull(added);
         var merged = new List<RequestTrace>(traces.Count + added.Count);
         var index = 0;
         foreach (var trace in traces)

@@ -31,7 +31,6 @@ public sealed record LogQuery
     /// <param name="seqUrl">The base URL of Seq's web interface.</param>
     public string CreateSeqLink(string seqUrl)
     {
-        ArgumentNullException.ThrowIfNull(seqUrl);
         return $"{seqUrl.TrimEnd('/')}/#/events?filter={Uri.EscapeDataString(Filter)}";
     }
 

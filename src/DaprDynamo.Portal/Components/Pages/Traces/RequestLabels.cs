@@ -34,7 +34,6 @@ public static class RequestLabels
     /// <summary>Returns the severity with which a request's status is displayed.</summary>
     public static Tone ToneOf(RequestEvent request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         return request switch
         {
             { IsFailure: true } => Tone.Bad,
@@ -48,7 +47,6 @@ public static class RequestLabels
     /// <summary>Returns a call's label, such as "read from". The caller appends the target node's name.</summary>
     public static string LabelOfCall(RequestCall call)
     {
-        ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
             { Phase: "writeBack" } => "write-back to",
@@ -74,7 +72,6 @@ public static class RequestLabels
     /// <summary>Returns the severity and label of a call's outcome.</summary>
     public static (Tone Tone, string Label) OfOutcome(RequestCall call)
     {
-        ArgumentNullException.ThrowIfNull(call);
         return call.Outcome switch
         {
             null => (Tone.Warn, "no response yet"),
@@ -96,7 +93,6 @@ public static class RequestLabels
     /// <summary>Returns an explanation of a call's purpose.</summary>
     public static string Explain(RequestCall call)
     {
-        ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
             { Phase: "read" } =>

@@ -17,7 +17,6 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     /// <summary>Diagnoses a request. In order of priority, it reports a failure, a hint or hedge, slowness, or siblings.</summary>
     public static TraceDiagnosis Of(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         var (tone, reason) = trace switch
         {
             { HasFailedCondition: true } => (Tone.Unknown, "a condition was not met, so the transaction changed nothing"),

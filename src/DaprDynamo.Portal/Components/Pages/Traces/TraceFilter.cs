@@ -93,7 +93,6 @@ public sealed record TraceFilter
     /// <param name="query">Returns a query parameter's value by name.</param>
     public static TraceFilter Of(Func<string, string?> query)
     {
-        ArgumentNullException.ThrowIfNull(query);
         return new()
         {
             Operation = NullIfBlank(query("operation")),
@@ -145,7 +144,6 @@ public sealed record TraceFilter
     /// </summary>
     public bool Accepts(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         return (!(FailuresOnly || trace.IsPartial) || trace.IsError)
             && (Counted is null || IsCounted(trace.ClientStatus ?? 0))
             && (SourceId is null || (trace.SourceId == SourceId && !trace.IsPartial))

@@ -12,7 +12,6 @@ public static class TraceLabels
     /// <summary>Returns the severity and label of the result that the client got.</summary>
     public static (Tone Tone, string Label) OutcomeOf(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         var request = trace.Request;
         if (request.HttpStatus is not { } status || IsExplainedByKeyOperation(trace))
         {
@@ -37,7 +36,6 @@ public static class TraceLabels
     /// <summary>Returns how long a request took, or how long a watch was open.</summary>
     public static string DescribeDuration(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         var duration = TimeSpan.FromMilliseconds(trace.LatencyMs ?? trace.Request.DurationMs);
         return trace.LatencyMs is null && duration.TotalSeconds >= 1
             ? DisplayFormat.Duration(duration.TotalSeconds)
@@ -47,7 +45,6 @@ public static class TraceLabels
     /// <summary>Returns the text that takes the place of the key if a request has neither a key nor a prefix.</summary>
     public static string DescribeMissingKey(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         return OperationCountOf(trace.Request) is > 0 and var count ? DisplayFormat.Count(count, "operation") : "no key or prefix";
     }
 

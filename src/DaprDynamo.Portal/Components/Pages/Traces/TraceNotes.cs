@@ -9,7 +9,6 @@ public static class TraceNotes
     /// <summary>Returns a trace's labels; empty for an ordinary request.</summary>
     public static IEnumerable<string> Of(RequestTrace trace)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         bool Has(Func<RequestCall, bool> isRemarkable) => trace.AllCalls.Any(isRemarkable);
         if (trace.Request.IsDecided && !trace.IsTransaction)
         {

@@ -47,7 +47,6 @@ public sealed class TraceWaterfall
     /// <param name="untilResponse">Whether the axis ends shortly after the response, which cuts off later calls.</param>
     public static TraceWaterfall Of(RequestTrace trace, bool untilResponse = false)
     {
-        ArgumentNullException.ThrowIfNull(trace);
         var waterfall = new TraceWaterfall { ResponseSentAtMs = trace.Request.DurationMs };
         if (trace.Request.Rows is null)
         {

@@ -19,7 +19,6 @@ public sealed record TracesPageState
     /// <param name="query">Returns a query parameter's value by name.</param>
     public static TracesPageState Of(Func<string, string?> query)
     {
-        ArgumentNullException.ThrowIfNull(query);
         return new()
         {
             Filter = TraceFilter.Of(query),
