@@ -88,6 +88,18 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
     /// <summary>Returns an exception for an error at the next byte.</summary>
     internal ImportException SyntaxError(string cause) => new(Line, $"Invalid JSON at column {_column}: {cause}");
 
+    /// <param name="json">A text that is valid as far as it goes.</param>
+    private static bool EndsInString(ReadOnlySpan<byte> json)
+    {
+        var isInString = false;
+        for (var i = 0; i < json.Length; i += json[i] == '\\' ? 2 : 1)
+        {
+            isInString ^= json[i] == '"';
+        }
+
+        return isInString;
+    }
+
     /// <returns>The length of the next value; null if the buffer does not contain its end.</returns>
     private int? MeasureValue()
     {
@@ -148,6 +160,15 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
         }
 
         var error = JsonInput.FindSyntaxError(json, KeyApi.MaxAnswerDepth)!;
+        if (error.IsIncomplete && EndsInString(json))
+        {
+            // The diagnosis ignores a final line break, so it takes a last line without its closing quote for a truncated one.
+            var cause = json[^1] == '\n'
+                ? "a line break, tab or other control character in a string must be escaped, or a quote is missing"
+                : "the input ends inside a string, so a quote is missing, or the file is cut off";
+            error = error with { Cause = cause };
+        }
+
         throw error.Line == 1
             ? new ImportException(Line, $"Invalid JSON at column {_column + error.Column - 1}: {error.Cause}.")
             : new(Line + error.Line - 1, $"Invalid JSON at column {error.Column}: {error.Cause}. The record starts on line {Line}.");

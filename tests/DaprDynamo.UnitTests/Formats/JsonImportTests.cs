@@ -36,6 +36,29 @@ public sealed class JsonImportTests
         Assert.StartsWith(message, await ImportRun.FirstErrorAsync(text, ById), StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    public async Task Missing_quote_is_reported_alike_in_the_last_line_and_in_others(string lineBreak)
+    {
+        var text = $"{{\"id\":1}}{lineBreak}{{\"id\":\"2}}{lineBreak}";
+
+        Assert.Equal(await ImportRun.FirstErrorAsync(text + "{\"id\":3}", ById), await ImportRun.FirstErrorAsync(text, ById));
+    }
+
+    [Theory]
+    [InlineData("{\"id\":\"2}", true)]
+    [InlineData("{\"id\":\"2\\\"}", true)]
+    [InlineData("{\"id\":\"2\\\\\"", false)]
+    [InlineData("{\"id\":\"2\"\n", false)]
+    public async Task End_of_the_file_suggests_a_missing_quote_only_inside_a_string(string text, bool isInString)
+    {
+        var error = await ImportRun.FirstErrorAsync(text, ById);
+
+        Assert.Contains("the input ends", error, StringComparison.Ordinal);
+        Assert.Equal(isInString, error.Contains("a quote is missing", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("""{ "ID": 12345678901234567890, "n": 1.50e0 }""", """12345678901234567890={"ID":12345678901234567890,"n":1.50e0}""")]
     [InlineData("""{"Id":1,"id":"\u0041\\","s":"}]\"{"}""", """A\={"Id":1,"id":"\u0041\\","s":"}]\"{"}""")]
     public async Task Record_keeps_its_numbers_and_escapes(string text, string line) =>
