@@ -3,6 +3,25 @@ namespace DaprDynamo.ServiceDefaults.Options;
 /// <summary>Measures how similar two names are, so that an error about a misspelled name can suggest the right one.</summary>
 public static class EditDistance
 {
+    private const int MinAbbreviationLength = 3;
+
+    /// <summary>Returns the name that a typed one most likely misspells or shortens, ignoring case and leading hyphens.</summary>
+    /// <returns>Null if no name is similar.</returns>
+    public static string? FindClosest(string typed, IEnumerable<string> names)
+    {
+        ArgumentNullException.ThrowIfNull(typed);
+        var word = typed.TrimStart('-');
+
+        // Allow about one edit per three letters. With more, a short word would match almost any name.
+        var maxEdits = Math.Max(1, (word.Length + 1) / 3);
+        return names.Where(name => DistanceTo(name) <= maxEdits || Shortens(name)).MinBy(DistanceTo);
+
+        int DistanceTo(string name) => Between(word, name.TrimStart('-'));
+
+        bool Shortens(string name) =>
+            word.Length >= MinAbbreviationLength && name.TrimStart('-').StartsWith(word, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>
     /// Returns the Damerau-Levenshtein distance (optimal string alignment), ignoring case. Inserting, deleting or replacing a letter counts
     /// as one edit, and so does swapping two adjacent letters.

@@ -53,14 +53,10 @@ public static partial class SectionBinding
             : FindErrorsInSetting(named, typeof(T)).FirstOrDefault();
     }
 
-    internal static string DescribeUnknownSetting(string path, IEnumerable<string> knownNames)
-    {
-        var typed = ConfigurationPath.GetSectionKey(path);
-        var similar = knownNames.Where(name => 2 * EditDistance.Between(typed, name) <= Math.Max(typed.Length, name.Length));
-        return similar.MinBy(name => EditDistance.Between(typed, name)) is { } nearest
+    internal static string DescribeUnknownSetting(string path, IEnumerable<string> knownNames) =>
+        EditDistance.FindClosest(ConfigurationPath.GetSectionKey(path), knownNames) is { } nearest
             ? $"unknown setting '{path}' (did you mean '{nearest}'?)"
             : $"unknown setting '{path}'";
-    }
 
     private static IEnumerable<string> FindErrorsInSection(IConfigurationSection section, Type options)
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
+using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Tool.CommandLine;
 
@@ -90,7 +91,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
             // The argument looks like an option but is unknown, so look for a real option with a similar name. If the argument is the value
             // of the preceding option, report it only when such a similar name exists, because valid values, such as tokens, may start with
             // a hyphen.
-            var suggestion = SpellingSuggester.FindClosest(name, OptionsOfCurrentCommand.Select(option => option.Name));
+            var suggestion = EditDistance.FindClosest(name, OptionsOfCurrentCommand.Select(option => option.Name));
             if (!isOptionValue || suggestion is not null)
             {
                 return DescribeOptionOfOtherCommand(name) ?? DescribeUnknownOption(name, suggestion);
@@ -160,7 +161,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
 
     private string? FindMisspelledCommand() =>
         parsed.UnmatchedTokens is [var word, ..]
-            && SpellingSuggester.FindClosest(word, Command.Subcommands.Select(child => child.Name)) is { } name
+            && EditDistance.FindClosest(word, Command.Subcommands.Select(child => child.Name)) is { } name
             ? $"Unknown command '{word}'. Did you mean '{name}'?"
             : null;
 
