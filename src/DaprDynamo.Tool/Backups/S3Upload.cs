@@ -10,7 +10,7 @@ namespace DaprDynamo.Tool.Backups;
 /// <param name="url">The object.</param>
 /// <param name="uploadId">The ID of the upload, which has been started.</param>
 /// <param name="stopping">Cancels all requests. The compressor passes no token with its last writes.</param>
-internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, CancellationToken stopping) : Stream, IPendingFile
+internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, CancellationToken stopping) : SequentialStream, IPendingFile
 {
     /// <summary>The size of each part but the last. With S3's limit of 10,000 parts, an object holds 156 GiB.</summary>
     internal const int PartSizeBytes = 16 * 1024 * 1024;
@@ -29,15 +29,9 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
 
     Stream IPendingFile.Stream => this;
 
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
 
     public override long Length => _length;
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -86,18 +80,6 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
 
         await base.DisposeAsync();
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     private async Task UploadPartAsync()
     {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Tool.Output;
 
@@ -8,20 +9,12 @@ namespace DaprDynamo.Tool.Output;
 /// asynchronous pipe to this process's completion port, which works only once, although other processes may share the pipe.
 /// </summary>
 [SupportedOSPlatform("windows")]
-internal sealed class WindowsOutputPipe(nint handle) : Stream
+internal sealed class WindowsOutputPipe(nint handle) : SequentialStream
 {
     private const int StandardOutputId = -11;
     private const int PipeFileType = 3;
 
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <returns>Null if standard output is not a pipe.</returns>
     internal static WindowsOutputPipe? Open()
@@ -46,16 +39,6 @@ internal sealed class WindowsOutputPipe(nint handle) : Stream
             buffer = buffer[writtenCount..];
         }
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     [DllImport("kernel32.dll")]
     private static extern nint GetStdHandle(int id);
