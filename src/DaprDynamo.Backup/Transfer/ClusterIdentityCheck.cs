@@ -58,22 +58,17 @@ internal sealed class ClusterIdentityCheck(IDaprDynamoClient client, TransferOpt
     /// <returns>Null if the caller may not list, or the key is invalid. The write of such a key reports the error.</returns>
     internal async Task<string?> ReadClusterIdAsync(string key, CancellationToken cancellationToken)
     {
-        var retries = new RetryWindow(options);
-        while (true)
+        try
         {
-            try
-            {
-                var page = await client.ListPageAsync<RawJson>(key, after: key, limit: 1, readsAllReplicas: true, cancellationToken);
-                return page.Coverage?.ClusterId;
-            }
-            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, _clusterId is not null) && !retries.IsClosed)
-            {
-                await retries.WaitAsync(failure.Message, cancellationToken);
-            }
-            catch (DaprDynamoException failure) when (_clusterId is null && IsListingRejected(failure))
-            {
-                return null;
-            }
+            var page = await new RetryWindow(options).RunAsync(
+                () => client.ListPageAsync<RawJson>(key, after: key, limit: 1, readsAllReplicas: true, cancellationToken),
+                hasReachedCluster: _clusterId is not null,
+                cancellationToken);
+            return page.Coverage?.ClusterId;
+        }
+        catch (DaprDynamoException failure) when (_clusterId is null && IsListingRejected(failure))
+        {
+            return null;
         }
     }
 

@@ -27,27 +27,22 @@ internal sealed class ClusterTime(IDaprDynamoClient client, TransferOptions opti
         var retries = new RetryWindow(options);
         while (true)
         {
-            var reason = UnknownReason;
-            try
+            var timeMs = await retries.RunAsync(
+                async () => await ((DaprDynamoClient)client).KeyConnection.ReadClusterTimeMsAsync(key, cancellationToken),
+                _hasReachedCluster,
+                cancellationToken);
+            _hasReachedCluster = true;
+            if (timeMs is not null)
             {
-                var timeMs = await ((DaprDynamoClient)client).KeyConnection.ReadClusterTimeMsAsync(key, cancellationToken);
-                _hasReachedCluster = true;
-                if (timeMs is not null)
-                {
-                    return DateTimeOffset.FromUnixTimeMilliseconds(timeMs.Value);
-                }
-            }
-            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, _hasReachedCluster) && !retries.IsClosed)
-            {
-                reason = failure.Message;
+                return DateTimeOffset.FromUnixTimeMilliseconds(timeMs.Value);
             }
 
             if (retries.IsClosed)
             {
-                throw new DaprDynamoUnavailableException(reason) { WasNeverSent = true };
+                throw new DaprDynamoUnavailableException(UnknownReason) { WasNeverSent = true };
             }
 
-            await retries.WaitAsync(reason, cancellationToken);
+            await retries.WaitAsync(UnknownReason, cancellationToken);
         }
     }
 }

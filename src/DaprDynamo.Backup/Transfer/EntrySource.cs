@@ -90,18 +90,10 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
         var unreadKeyAttempts = 0;
         while (true)
         {
-            KeyEntryPage<RawJson> page;
-            try
-            {
-                page = await ListPageAsync(
-                    options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), readsAllReplicas, cancellationToken);
-            }
-            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, HasReachedCluster) && !retries.IsClosed)
-            {
-                await retries.WaitAsync(failure.Message, cancellationToken);
-                continue;
-            }
-
+            var page = await retries.RunAsync(
+                () => ListPageAsync(options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), readsAllReplicas, cancellationToken),
+                HasReachedCluster,
+                cancellationToken);
             HasReachedCluster = true;
             RequireSameCluster(page.Coverage?.ClusterId);
             var gaps = readsAllReplicas ? CoverageGap.Of(page.Coverage, isFirstPage: after.Length == 0) : [];

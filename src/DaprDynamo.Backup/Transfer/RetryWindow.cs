@@ -32,6 +32,24 @@ internal sealed class RetryWindow(TransferOptions options)
         _ => failure.Status == HttpStatusCode.InternalServerError,
     };
 
+    /// <summary>Repeats a request while it fails transiently and time remains.</summary>
+    /// <param name="hasReachedCluster">See <see cref="IsTransient"/>.</param>
+    /// <exception cref="DaprDynamoException">The last attempt's failure.</exception>
+    internal async Task<T> RunAsync<T>(Func<Task<T>> send, bool hasReachedCluster, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await send();
+            }
+            catch (DaprDynamoException failure) when (IsTransient(failure, hasReachedCluster) && !IsClosed)
+            {
+                await WaitAsync(failure.Message, cancellationToken);
+            }
+        }
+    }
+
     /// <summary>Grants the full time again, because an attempt has made progress.</summary>
     internal void Restart()
     {

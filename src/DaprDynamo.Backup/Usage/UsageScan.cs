@@ -29,7 +29,12 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
         ArgumentNullException.ThrowIfNull(onProgress);
         while (_prefixes.Count > 0)
         {
-            var page = await ReadPageAsync(_prefixes.Peek(), _after, cancellationToken);
+            var (prefix, after) = (_prefixes.Peek(), _after);
+            var page = await new RetryWindow(options).RunAsync(
+                () => client.ListSizesAsync(prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), cancellationToken),
+                _hasReachedCluster,
+                cancellationToken);
+            _hasReachedCluster = true;
             await _rate.WaitAsync(page.Keys.Count, cancellationToken);
 
             // Discard a page that was in flight at the cancellation. A later run may already have requested it again.
@@ -49,23 +54,5 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
         }
 
         _counter.Complete();
-    }
-
-    private async Task<KeyNamePageResponse> ReadPageAsync(string prefix, string after, CancellationToken cancellationToken)
-    {
-        var retries = new RetryWindow(options);
-        while (true)
-        {
-            try
-            {
-                var page = await client.ListSizesAsync(prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), cancellationToken);
-                _hasReachedCluster = true;
-                return page;
-            }
-            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, _hasReachedCluster) && !retries.IsClosed)
-            {
-                await retries.WaitAsync(failure.Message, cancellationToken);
-            }
-        }
     }
 }
