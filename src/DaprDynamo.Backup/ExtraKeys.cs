@@ -73,12 +73,21 @@ public sealed class ExtraKeys
     /// <inheritdoc cref="FindAsync" path="/exception"/>
     public async Task DeleteAsync(Action<long>? onProgress = null, CancellationToken cancellationToken = default)
     {
-        var deleter = new KeyDeleter(_client, _options);
+        var writer = new BatchWriter(_client, _options with { AppliesChanges = true }) { HasReachedCluster = true };
         await foreach (var batch in ReadAsync(cancellationToken).Chunk(new RateLimit(_options).KeysPerRequest(EntryWriter.MaxKeysPerBatch)))
         {
-            await deleter.DeleteAsync([.. batch.Where(static each => !each.IsLock).Select(static each => each.Key)], cancellationToken);
+            List<Entry> deletes = [.. batch.Where(static each => !each.IsLock).Select(static each => new Entry(each.Key, Values: []))];
+            await writer.WriteAsync(deletes, ThrowIfRejected, cancellationToken);
             Deleted = batch.Aggregate(Deleted, static (sum, each) => sum.Add(each));
             onProgress?.Invoke(Deleted.Count);
+        }
+    }
+
+    private static void ThrowIfRejected(WriteReport outcomes)
+    {
+        if (outcomes.Rejections is [var first, ..])
+        {
+            throw new DaprDynamoException(first.Reason);
         }
     }
 

@@ -24,7 +24,11 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     internal bool HasHadUnknownOutcome => _hasHadUnknownOutcome;
 
     /// <summary>Whether a node has accepted a request, which shows that the address and the token are right.</summary>
-    internal bool HasReachedCluster => _hasReachedCluster;
+    internal bool HasReachedCluster
+    {
+        get => _hasReachedCluster;
+        init => _hasReachedCluster = value;
+    }
 
     /// <summary>Writes the entries.</summary>
     /// <param name="record">Receives the outcomes of each attempt, so that they are counted even if a later attempt fails.</param>
@@ -171,7 +175,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         var key = pending.Entry.Key;
         if (pending.LiveValues.Count == 0)
         {
-            return WithOutcome(batch.TryDelete(key, EntityTagHeaderValue.Any.Tag), _ => pending.OutcomeIfOverwritten!);
+            return WithOutcome(batch.TryDelete(key, EntityTagHeaderValue.Any.Tag), _ => PendingEntry.DeletedKey);
         }
 
         var (json, expiresAt) = pending.LiveValues[0];

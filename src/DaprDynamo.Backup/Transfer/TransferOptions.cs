@@ -76,7 +76,7 @@ public sealed record WriteOptions : TransferOptions
 
     /// <summary>
     /// Whether the entries are changes to an earlier restore. An entry without unexpired values then deletes its key, whose older value
-    /// may have no expiry. It requires <see cref="Overwrites"/> and <see cref="IsRestore"/>.
+    /// may have no expiry. Entries with values also require <see cref="Overwrites"/> and <see cref="IsRestore"/>.
     /// </summary>
     public bool AppliesChanges { get; init; }
 
