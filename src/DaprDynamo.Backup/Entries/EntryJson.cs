@@ -33,25 +33,16 @@ public static class EntryJson
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder, SkipValidation = true };
 
     /// <summary>Writes an entry as UTF-8 JSON on one line, without a line break at the end.</summary>
-    public static void Write(Entry entry, IBufferWriter<byte> output)
+    /// <param name="decode">Converts a key's stored value to the one to write as <see cref="DecodedValueName"/>; null for none.</param>
+    public static void Write(Entry entry, IBufferWriter<byte> output, Func<string, RawJson, RawJson>? decode = null)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        Write(entry, "value", output);
-    }
-
-    internal static void WriteDecoded(Entry entry, Func<string, RawJson, RawJson> decode, IBufferWriter<byte> output) => Write(
-        entry with { Values = [.. entry.Values.Select(value => value with { Json = decode(entry.Key, value.Json) })] },
-        DecodedValueName,
-        output);
-
-    private static void Write(Entry entry, string valueName, IBufferWriter<byte> output)
-    {
         using var writer = new Utf8JsonWriter(output, WriterOptions);
         writer.WriteStartObject();
         writer.WriteString("key", entry.Key);
         if (entry.Values is [var only])
         {
-            WriteValue(writer, valueName, only);
+            WriteValue(writer, entry.Key, decode, only);
         }
         else
         {
@@ -59,7 +50,7 @@ public static class EntryJson
             foreach (var sibling in entry.Values)
             {
                 writer.WriteStartObject();
-                WriteValue(writer, valueName, sibling);
+                WriteValue(writer, entry.Key, decode, sibling);
                 writer.WriteEndObject();
             }
 
@@ -91,10 +82,11 @@ public static class EntryJson
         }
     }
 
-    private static void WriteValue(Utf8JsonWriter writer, string name, EntryValue value)
+    private static void WriteValue(Utf8JsonWriter writer, string key, Func<string, RawJson, RawJson>? decode, EntryValue value)
     {
-        writer.WritePropertyName(name);
-        writer.WriteRawValue(value.Json.Utf8.Span, skipInputValidation: true);
+        var json = decode is null ? value.Json : decode(key, value.Json);
+        writer.WritePropertyName(decode is null ? "value" : DecodedValueName);
+        writer.WriteRawValue(json.Utf8.Span, skipInputValidation: true);
         if (value.ExpiresAt is { } expiry)
         {
             writer.WriteString("expiresAt", expiry.UtcDateTime);

@@ -18,54 +18,32 @@ public static class ExportWriter
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
     /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>, or a spreadsheet.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>
-    public static async Task<ExportResult> WriteAsync(
+    public static Task<ExportResult> WriteAsync(
         IAsyncEnumerable<Entry> entries,
         Stream output,
         DataFormat format,
         IReadOnlyList<string> columns,
         Action<long>? onProgress = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(entries);
-        ArgumentNullException.ThrowIfNull(output);
-        ArgumentNullException.ThrowIfNull(columns);
-        ArgumentOutOfRangeException.ThrowIfNotEqual(format.IsTable() || columns.Count == 0, true, nameof(columns));
-        using var buffer = new MemoryStream();
-        using IExportFormatter formatter = format.IsTable()
-            ? new CsvFormatter(buffer, columns, isForSpreadsheet: format == DataFormat.Spreadsheet)
-            : new JsonFormatter(buffer, isArray: format == DataFormat.Json, EntryJson.Write);
-        return await WriteAsync(entries, formatter, buffer, output, onProgress, cancellationToken);
-    }
+        CancellationToken cancellationToken = default) =>
+        WriteAsync(entries, output, format, columns, decode: null, onProgress, cancellationToken);
 
-    /// <summary>Writes an export for reading, as JSON Lines or a JSON array. An import rejects it; see <see cref="EntryJson"/>.</summary>
-    /// <param name="decode">Converts a key's stored value to the one to write.</param>
-    /// <exception cref="IOException">The destination could not be written.</exception>
-    public static async Task<ExportResult> WriteDecodedAsync(
+    /// <summary>Writes an export that may be only for reading. An import rejects such a file; see <see cref="EntryJson"/>.</summary>
+    /// <param name="decode">For JSON, converts a key's stored value to the one to write; null to write the stored values.</param>
+    internal static async Task<ExportResult> WriteAsync(
         IAsyncEnumerable<Entry> entries,
         Stream output,
         DataFormat format,
-        Func<string, RawJson, RawJson> decode,
-        Action<long>? onProgress = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(entries);
-        ArgumentNullException.ThrowIfNull(output);
-        ArgumentOutOfRangeException.ThrowIfEqual(format.IsTable(), true, nameof(format));
-        using var buffer = new MemoryStream();
-        using var formatter = new JsonFormatter(
-            buffer, isArray: format == DataFormat.Json, (entry, json) => EntryJson.WriteDecoded(entry, decode, json));
-        var result = await WriteAsync(entries, formatter, buffer, output, onProgress, cancellationToken);
-        return result with { OversizedKeys = [] };
-    }
-
-    private static async Task<ExportResult> WriteAsync(
-        IAsyncEnumerable<Entry> entries,
-        IExportFormatter formatter,
-        MemoryStream buffer,
-        Stream output,
+        IReadOnlyList<string> columns,
+        Func<string, RawJson, RawJson>? decode,
         Action<long>? onProgress,
         CancellationToken cancellationToken)
     {
+        ArgumentOutOfRangeException.ThrowIfNotEqual(format.IsTable() || columns.Count == 0, true, nameof(columns));
+        ArgumentOutOfRangeException.ThrowIfEqual(format.IsTable() && decode is not null, true, nameof(format));
+        using var buffer = new MemoryStream();
+        using IExportFormatter formatter = format.IsTable()
+            ? new CsvFormatter(buffer, columns, isForSpreadsheet: format == DataFormat.Spreadsheet)
+            : new JsonFormatter(buffer, isArray: format == DataFormat.Json, decode);
         var keyCount = 0L;
         var oversized = new OversizedKeyCollector();
         await foreach (var entry in entries.WithCancellation(cancellationToken))
@@ -83,7 +61,7 @@ public static class ExportWriter
         formatter.Complete();
         await SendAsync();
         await output.FlushAsync(cancellationToken);
-        return new ExportResult(keyCount, oversized.Keys);
+        return new ExportResult(keyCount, decode is null ? oversized.Keys : []);
 
         async Task SendAsync()
         {
@@ -92,7 +70,7 @@ public static class ExportWriter
         }
     }
 
-    private sealed class JsonFormatter(MemoryStream buffer, bool isArray, Action<Entry, IBufferWriter<byte>> write) : IExportFormatter
+    private sealed class JsonFormatter(MemoryStream buffer, bool isArray, Func<string, RawJson, RawJson>? decode) : IExportFormatter
     {
         private readonly ArrayBufferWriter<byte> _json = new();
         private bool _isEmpty = true;
@@ -100,7 +78,7 @@ public static class ExportWriter
         public void Write(Entry entry)
         {
             _json.ResetWrittenCount();
-            write(entry, _json);
+            EntryJson.Write(entry, _json, decode);
             if (isArray)
             {
                 buffer.Write(_isEmpty ? "[\n"u8 : ",\n"u8);

@@ -77,10 +77,9 @@ internal static class ExportCommand
                 };
                 try
                 {
-                    var entries = source.ReadAsync(run.Stopping);
-                    return await (decodes
-                        ? ExportWriter.WriteDecodedAsync(entries, output, chosenFormat, StateDecoder.Decode, progress.Report, run.Stopping)
-                        : ExportWriter.WriteAsync(entries, output, chosenFormat, chosenColumns, progress.Report, run.Stopping));
+                    Func<string, RawJson, RawJson>? decoder = decodes ? StateDecoder.Decode : null;
+                    return await ExportWriter.WriteAsync(
+                        source.ReadAsync(run.Stopping), output, chosenFormat, chosenColumns, decoder, progress.Report, run.Stopping);
                 }
                 catch (ExportException misfit)
                 {
