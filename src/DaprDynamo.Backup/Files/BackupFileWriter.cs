@@ -25,15 +25,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
 
     /// <summary>Creates a writer. It writes nothing until the first block of entries is full, or the file is completed.</summary>
     /// <param name="output">The destination, which the caller disposes of.</param>
-    /// <param name="startedAt">When the backup began.</param>
-    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
-    /// <param name="clusterId">The ID of the cluster; null if it is unknown.</param>
-    public BackupFileWriter(Stream output, DateTimeOffset startedAt, string prefix, string? clusterId = null)
-        : this(output, new BackupOrigin(startedAt, prefix, clusterId))
-    {
-    }
-
-    /// <summary>Creates a writer for a backup that may be of one moment, or for an increment if the origin has a predecessor.</summary>
+    /// <param name="origin">The file is an increment if this has a predecessor.</param>
     public BackupFileWriter(Stream output, BackupOrigin origin)
     {
         ArgumentNullException.ThrowIfNull(origin);

@@ -15,17 +15,7 @@ internal sealed class ClusterClients : IAsyncDisposable
     private readonly HttpClient _http;
     private readonly AddressSelection _selection;
 
-    /// <summary>Creates the clients for one address, without sending a request.</summary>
-    /// <param name="address">The address of a node, or of the portal, which serves only the key API.</param>
-    /// <param name="apiToken">The bearer token for the key API; null to send none.</param>
-    /// <param name="clusterToken">The bearer token for the admin API; null to send none.</param>
-    internal ClusterClients(Uri address, string? apiToken, string? clusterToken)
-        : this(CreateConnections(), AddressSelection.Of(address), new ClusterConnectionSettings([address], apiToken, clusterToken))
-    {
-    }
-
-    private ClusterClients(
-        SocketsHttpHandler connections, AddressSelection selection, ClusterConnectionSettings settings, int? timeoutMs = null)
+    private ClusterClients(SocketsHttpHandler connections, AddressSelection selection, ClusterConnectionSettings settings, int? timeoutMs)
     {
         _selection = selection;
         _http = CreateHttpClient(connections);

@@ -51,7 +51,7 @@ internal sealed class RestoreCpuRun(int keyCount, int valueSizeBytes)
         using var folder = new TempFolder();
         var path = Path.Combine(folder.Path, "keys.backup");
         await using (var file = File.Create(path))
-        await using (var writer = new BackupFileWriter(file, DateTimeOffset.UtcNow, prefix: ""))
+        await using (var writer = new BackupFileWriter(file, new(DateTimeOffset.UtcNow, Prefix: "", ClusterId: null)))
         {
             foreach (var entry in entries)
             {

@@ -233,7 +233,7 @@ public sealed class BackupArchiveTests : IDisposable
             async open =>
             {
                 var output = await open(origin);
-                await using var writer = new BackupFileWriter(output, origin.StartedAt, origin.Prefix, origin.ClusterId);
+                await using var writer = new BackupFileWriter(output, new(origin.StartedAt, origin.Prefix, origin.ClusterId));
                 foreach (var number in Enumerable.Range(1000, kind switch { 'e' => 0, 'l' or 'z' => 500, _ => 1 }))
                 {
                     await writer.WriteAsync(EntryOf($"k{number}", Value("1")));

@@ -65,7 +65,8 @@ public sealed class LastBackupTests
     {
         await using var cluster = await TestCluster.StartAsync(2);
         var reporter = new BackupReporter(cluster.Http, [cluster[1].Address, cluster[2].Address], null);
-        await using var clients = new ClusterClients(cluster[2].Address, null, null);
+        await using var clients = await ClusterClients.ConnectAsync(
+            new([cluster[2].Address], ApiToken: null, ClusterToken: null), ClusterApi.Admin, timeoutMs: null, default);
         var members = await clients.Admin.ReadMembersAsync(clients.Node);
         await cluster.StopAsync("node-1");
 

@@ -24,7 +24,7 @@ public sealed class PreviousBackupTests
         using var folder = new TempFolder();
         var path = Path.Combine(folder.Path, "a.backup");
         await using (var file = File.Create(path))
-        await using (var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix, clusterId))
+        await using (var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, prefix, clusterId)))
         {
             await writer.WriteAsync(EntryOf("a/b/c", Value("1")));
             await writer.CompleteAsync(wasDegraded ? ["A node was down."] : []);

@@ -62,7 +62,7 @@ public sealed class RecordSizeTests
     {
         var oversized = EntryOf("a", [.. Enumerable.Repeat(Value($"\"{new string('x', valueLength)}\""), siblingCount)]);
         using var file = new MemoryStream();
-        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix: "");
+        await using var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, Prefix: "", ClusterId: null));
 
         await writer.WriteAsync(oversized);
         await writer.WriteAsync(EntryOf("b", Value("1")));

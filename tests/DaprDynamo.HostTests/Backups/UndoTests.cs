@@ -125,7 +125,7 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
     public async Task Delete_extra_deletes_a_key_whose_saved_value_has_expired()
     {
         await using (var file = File.Create(FilePath))
-        await using (var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, _prefix, clusterId: null))
+        await using (var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, _prefix, ClusterId: null)))
         {
             await writer.WriteAsync(Key("hold", Value("1", DateTimeOffset.UnixEpoch.AddDays(1))));
             await writer.CompleteAsync([]);

@@ -45,7 +45,8 @@ public sealed class CallerNameTests
     {
         await using var cluster = await TestCluster.StartAsync(1);
         var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster[1].Address });
-        await using var tool = new ClusterClients(cluster[1].Address, apiToken: null, clusterToken: null);
+        await using var tool = await ClusterClients.ConnectAsync(
+            new([cluster[1].Address], ApiToken: null, ClusterToken: null), ClusterApi.Keys, timeoutMs: null, default);
 
         await client.GetAsync<int>("a");
         await tool.Keys.GetAsync<int>("a");

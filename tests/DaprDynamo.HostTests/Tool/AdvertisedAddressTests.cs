@@ -69,7 +69,8 @@ public sealed class AdvertisedAddressTests : IDisposable
     [Fact]
     public async Task Member_commands_reject_a_node_address_whose_host_is_a_Dapr_app_ID()
     {
-        await using var clients = new ClusterClients(new Uri("http://localhost:5081"), apiToken: null, clusterToken: null);
+        await using var clients = await ClusterClients.ConnectAsync(
+            new([new Uri("http://localhost:5081")], ApiToken: null, ClusterToken: null), ClusterApi.Admin, timeoutMs: null, default);
         var member = Member("node-2", "http://node-2/");
 
         var failure = Assert.Throws<ToolException>(() => clients.AddressOf(member, MembersOf(member)));

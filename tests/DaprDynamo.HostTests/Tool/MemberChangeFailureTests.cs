@@ -35,7 +35,8 @@ public sealed class MemberChangeFailureTests
         await using var proxy = builder.Build();
         proxy.Run(context => Respond(context.Request, failingPath).ExecuteAsync(context));
         await proxy.StartAsync();
-        await using var cluster = new ClusterClients(new Uri(proxy.Urls.Single()), apiToken: null, clusterToken: null);
+        await using var cluster = await ClusterClients.ConnectAsync(
+            new([new Uri(proxy.Urls.Single())], ApiToken: null, ClusterToken: null), ClusterApi.Admin, timeoutMs: null, default);
 
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => change(new MembershipChanger(cluster, static _ => { })));
 

@@ -98,7 +98,7 @@ public sealed class BackupFileTests
     public async Task Writer_that_is_not_completed_leaves_a_file_that_reads_as_truncated()
     {
         using var file = new MemoryStream();
-        await using (var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix: ""))
+        await using (var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, Prefix: "", ClusterId: null)))
         {
             await writer.WriteAsync(ThreeBlocks[0]);
             await writer.WriteAsync(ThreeBlocks[1]);

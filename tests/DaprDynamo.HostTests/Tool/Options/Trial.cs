@@ -128,7 +128,7 @@ internal sealed class Trial(RecordingNode node) : IDisposable
     private async Task<byte[]> CreateBackupAsync()
     {
         using var file = new MemoryStream();
-        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, Prefix);
+        await using var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, Prefix, ClusterId: null));
         foreach (var name in "ayz")
         {
             await writer.WriteAsync(new Entry(Prefix + name, [new EntryValue(new RawJson(Encoding.UTF8.GetBytes(NewValue)))]));

@@ -113,7 +113,7 @@ public sealed class KillTests : IDisposable
     private async Task<byte[]> WriteFileAsync(string name)
     {
         using var content = new MemoryStream();
-        await using var writer = new BackupFileWriter(content, DateTimeOffset.UnixEpoch, prefix: "");
+        await using var writer = new BackupFileWriter(content, new(DateTimeOffset.UnixEpoch, Prefix: "", ClusterId: null));
         foreach (var entry in _entries)
         {
             await writer.WriteAsync(entry);

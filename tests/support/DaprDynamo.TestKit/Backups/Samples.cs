@@ -40,7 +40,7 @@ public static class Samples
     public static async Task<byte[]> FileOfAsync(IEnumerable<Entry> entries, params string[] warnings)
     {
         using var file = new MemoryStream();
-        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix: "");
+        await using var writer = new BackupFileWriter(file, new(DateTimeOffset.UnixEpoch, Prefix: "", ClusterId: null));
         foreach (var entry in entries)
         {
             await writer.WriteAsync(entry);
