@@ -55,15 +55,8 @@ internal sealed class PatchArguments
         };
         await using var cluster = await run.ConnectAsync();
         var result = await cluster.Keys.PatchAsync(key, patch, options, run.Stopping);
-        if (run.IsJson)
-        {
-            await run.Terminal.Out.WriteLineAsync(ToJson(key, result));
-        }
-        else if (result.Incremented.Count > 0)
-        {
-            await run.Terminal.Out.WriteLineAsync(string.Join(Environment.NewLine, result.Incremented));
-        }
-        else if (result.Applied)
+        await run.PrintAsync(ToJson(key, result), result.Incremented);
+        if (result is { Applied: true, Incremented: [] } && !run.IsJson)
         {
             await run.Terminal.WriteMessageAsync($"Patched {KeyText.Format(key)}.");
         }
@@ -78,7 +71,7 @@ internal sealed class PatchArguments
         return result.Reason == PatchResult.NotFoundReason ? ExitCodes.NotFound : ExitCodes.ConditionNotMet;
     }
 
-    private static string ToJson(string key, PatchResult result) => JsonOutput.ToSingleLineJson(new
+    private static object ToJson(string key, PatchResult result) => new
     {
         Written = result.Applied,
         Key = key,
@@ -88,7 +81,7 @@ internal sealed class PatchArguments
         result.ExpiresAt,
         result.Reason,
         result.PatchOperation,
-    });
+    };
 
     private static string Describe(string reason) => reason switch
     {

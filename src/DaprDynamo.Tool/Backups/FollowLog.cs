@@ -24,10 +24,7 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
     /// <summary>Prints one line, which is a JSON object with <c>--json</c>.</summary>
     public async Task PrintSavedAsync(string location, BackupInfo file, bool isIncrement)
     {
-        foreach (var warning in file.DescribeOversizedKeys(KeyText.Format))
-        {
-            await NoteAsync($"Warning: {warning}");
-        }
+        await run.Terminal.WriteMessagesAsync(file.DescribeOversizedKeys(KeyText.Format).Select(static text => $"Warning: {text}"));
 
         var json = new { file = location, increment = isIncrement, keys = file.KeyCount, file.ConsistentAt, degraded = file.IsDegraded };
         var keys = isIncrement ? CountText.Of(file.KeyCount, "changed key") : CountText.OfKeys(file.KeyCount);

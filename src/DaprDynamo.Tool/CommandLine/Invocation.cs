@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
+using Spectre.Console;
 
 namespace DaprDynamo.Tool.CommandLine;
 
@@ -45,7 +46,25 @@ internal sealed record Invocation(
         return cluster;
     }
 
-    /// <summary>Prints the result as JSON if <c>--json</c> was given, and otherwise the message.</summary>
-    internal async Task PrintAsync<T>(T result, string message) =>
-        await Terminal.Out.WriteLineAsync(IsJson ? JsonOutput.ToSingleLineJson(result) : PlainText.EscapeControlCharacters(message));
+    /// <summary>Prints the result as JSON if <c>--json</c> was given, and otherwise the lines.</summary>
+    internal async Task PrintAsync<T>(T result, params IEnumerable<string> lines)
+    {
+        foreach (var line in IsJson ? [JsonOutput.ToSingleLineJson(result)] : lines.Select(PlainText.EscapeControlCharacters))
+        {
+            await Terminal.Out.WriteLineAsync(line);
+        }
+    }
+
+    /// <summary>Prints the result as JSON if <c>--json</c> was given, and otherwise the table.</summary>
+    internal async Task PrintAsync<T>(T result, Table table)
+    {
+        if (IsJson)
+        {
+            await PrintAsync(result);
+        }
+        else
+        {
+            Terminal.Write(table);
+        }
+    }
 }

@@ -164,10 +164,7 @@ internal static class BackupCommand
             await run.Terminal.WriteMessageAsync($"Warning: the backup was saved, but is not consistent. {reason}");
         }
 
-        foreach (var warning in backup.DescribeOversizedKeys(KeyText.Format))
-        {
-            await run.Terminal.WriteMessageAsync($"Warning: {warning}");
-        }
+        await run.Terminal.WriteMessagesAsync(backup.DescribeOversizedKeys(KeyText.Format).Select(static text => $"Warning: {text}"));
 
         var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
         if (path == DataFiles.StandardStream)

@@ -37,14 +37,7 @@ internal static class BenchCommand
             await using var cluster = await run.ConnectAsync();
             var report = await run.Terminal.ShowProgressAsync(
                 "Starting", show => new LoadTest(cluster.Keys, plan, show).RunAsync(run.Stopping));
-            if (run.IsJson)
-            {
-                await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(report));
-            }
-            else
-            {
-                run.Terminal.Write(CreateReportTable(report));
-            }
+            await run.PrintAsync(report, CreateReportTable(report));
 
             if (report.FirstFailure is { } failure)
             {

@@ -113,13 +113,13 @@ internal static class ConfigCommand
         var saved = file.Read();
         if (run.IsJson)
         {
-            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(new
+            await run.PrintAsync(new
             {
                 file = file.Path,
                 address = saved.Address,
                 hasApiToken = saved.ApiToken is not null,
                 hasClusterToken = saved.ClusterToken is not null,
-            }));
+            });
             return ExitCodes.Success;
         }
 

@@ -81,11 +81,8 @@ internal static class DeleteCommand
         var isDeleted = match is null
             ? await run.Terminal.RunWritesAsync(cluster.Keys, writes => writes.DeleteAsync(key, clock, quorum, run.Stopping))
             : await cluster.Keys.TryDeleteAsync(key, match, quorum, run.Stopping);
-        if (run.IsJson)
-        {
-            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(new { key, deleted = isDeleted }));
-        }
-        else if (isDeleted)
+        await run.PrintAsync(new { key, deleted = isDeleted });
+        if (isDeleted && !run.IsJson)
         {
             await run.Terminal.WriteMessageAsync($"Deleted {KeyText.Format(key)}.");
         }
@@ -99,16 +96,9 @@ internal static class DeleteCommand
         var consistency = match is null ? ReadConsistency.Eventual : ReadConsistency.Strong;
         var current = await cluster.Keys.GetAsync<JsonElement>(key, consistency, quorum, run.Stopping);
         var wouldDelete = current.Exists && ETagText.Matches(match ?? ETagText.Any, current.ETag);
-        if (run.IsJson)
-        {
-            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(new { key, deleted = false, wouldDelete }));
-        }
-        else if (wouldDelete)
-        {
-            var siblings = current.HasConflict ? $" and its {current.Siblings.Count} concurrent values" : "";
-            await run.Terminal.Out.WriteLineAsync($"Would delete {KeyText.Format(key)}{siblings}.");
-        }
-
+        var siblings = current.HasConflict ? $" and its {current.Siblings.Count} concurrent values" : "";
+        string[] lines = wouldDelete ? [$"Would delete {KeyText.Format(key)}{siblings}."] : [];
+        await run.PrintAsync(new { key, deleted = false, wouldDelete }, lines);
         return wouldDelete ? ExitCodes.Success : await ReportNoMatchAsync(run, key, match, "Nothing would be deleted");
     }
 

@@ -51,12 +51,7 @@ internal static class DuCommand
                 MaxKeys = run.ValueOf(top),
             };
             var report = await MeasureAsync(run, options);
-            var lines = run.IsJson ? [JsonOutput.ToSingleLineJson(JsonOf(report, options.Prefix))] : Describe(report, options.Prefix);
-            foreach (var line in lines)
-            {
-                await run.Terminal.Out.WriteLineAsync(line);
-            }
-
+            await run.PrintAsync(JsonOf(report, options.Prefix), Describe(report, options.Prefix));
             return ExitCodes.Success;
         });
     }

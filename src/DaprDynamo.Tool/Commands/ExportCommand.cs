@@ -131,10 +131,7 @@ internal static class ExportCommand
 
     private static async Task PrintAsync(Invocation run, string path, string prefix, DataFormat format, ExportResult export)
     {
-        foreach (var warning in export.DescribeOversizedKeys(KeyText.Format))
-        {
-            await run.Terminal.WriteMessageAsync($"Warning: {warning}");
-        }
+        await run.Terminal.WriteMessagesAsync(export.DescribeOversizedKeys(KeyText.Format).Select(static text => $"Warning: {text}"));
 
         var keys = CountText.OfKeys(export.KeyCount) + KeyText.DescribePrefix(prefix);
         if (path == DataFiles.StandardStream)

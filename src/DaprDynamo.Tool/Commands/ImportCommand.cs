@@ -100,16 +100,8 @@ internal static class ImportCommand
 
     private static async Task PrintFindingsAsync(Invocation run, ImportCheck check)
     {
-        foreach (var note in check.Notes)
-        {
-            await run.Terminal.WriteMessageAsync($"Note: {note}");
-        }
-
-        foreach (var problem in check.Problems)
-        {
-            await run.Terminal.WriteMessageAsync(problem.ToString());
-        }
-
+        await run.Terminal.WriteMessagesAsync(check.Notes.Select(static note => $"Note: {note}"));
+        await run.Terminal.WriteMessagesAsync(check.Problems.Select(static problem => problem.ToString()));
         if (check.InvalidCount > check.Problems.Count)
         {
             await run.Terminal.WriteMessageAsync($"Only the first {check.Problems.Count} of {check.InvalidCount:N0} problems are listed.");
@@ -120,10 +112,7 @@ internal static class ImportCommand
     {
         var skip = check.ValidCount > 0 ? $", or add --skip-invalid to import the other {check.ValidCount:N0}" : "";
         await run.Terminal.WriteMessageAsync($"Nothing was imported, because of {CountInvalid(check)}. Correct the file{skip}.");
-        if (run.IsJson)
-        {
-            await run.PrintAsync(ToJson(check, new WriteReport(), isDryRun), "");
-        }
+        await run.PrintAsync(ToJson(check, new WriteReport(), isDryRun));
     }
 
     private static async Task PrintResultAsync(Invocation run, ImportCheck check, WriteReport report, bool isDryRun)

@@ -42,15 +42,9 @@ internal static class IndexCommand
         {
             await using var cluster = await run.ConnectAsync();
             var indexes = (await cluster.Admin.ReadIndexesAsync(cluster.Node, run.Stopping)).Indexes;
-            if (run.IsJson || indexes.Count == 0)
-            {
-                await run.PrintAsync(indexes, "The cluster has no indexes.");
-            }
-            else
-            {
-                run.Terminal.Write(CreateTable(indexes));
-            }
-
+            await (indexes.Count == 0
+                ? run.PrintAsync(indexes, "The cluster has no indexes.")
+                : run.PrintAsync(indexes, CreateTable(indexes)));
             return ExitCodes.Success;
         });
 

@@ -67,22 +67,26 @@ internal static class ListCommand
             else if (run.ValueOf(delimiter) is { } separator)
             {
                 var entries = new RangeReader(cluster.Keys.KeyConnection, range, options).ReadFolderAsync(separator, run.Stopping);
-                await PrintNamesAsync(run, entries, static entry => entry.Name);
+                await PrintAsync(run, entries, static entry => [KeyText.Format(entry.Name)]);
             }
             else if (run.ValueOf(values))
             {
-                await PrintValuesAsync(run, cluster.Keys.ListRangeAsync<JsonElement>(range, options, run.Stopping));
+                var entries = cluster.Keys.ListRangeAsync<JsonElement>(range, options, run.Stopping);
+                await PrintAsync(run, entries.Select(static entry => KeyOutput.Of(entry.Key, entry.Value)), Describe);
             }
             else
             {
-                await PrintNamesAsync(run, cluster.Keys.ListRangeAsync(range, options, run.Stopping), static key => key);
+                await PrintAsync(run, cluster.Keys.ListRangeAsync(range, options, run.Stopping), static key => [KeyText.Format(key)]);
             }
 
             return ExitCodes.Success;
         });
     }
 
-    private static async Task PrintNamesAsync<T>(Invocation run, IAsyncEnumerable<T> entries, Func<T, string> nameOf)
+    private static IEnumerable<string> Describe(KeyOutput entry) =>
+        entry.Values.Select(value => $"{KeyText.Format(entry.Key)}\t{PlainText.EscapeControlCharacters(value.GetRawText())}");
+
+    private static async Task PrintAsync<T>(Invocation run, IAsyncEnumerable<T> entries, Func<T, IEnumerable<string>> describe)
     {
         if (run.IsJson)
         {
@@ -90,26 +94,9 @@ internal static class ListCommand
             return;
         }
 
-        await foreach (var entry in entries)
+        await foreach (var line in entries.SelectMany(describe))
         {
-            await run.Terminal.Out.WriteLineAsync(KeyText.Format(nameOf(entry)));
-        }
-    }
-
-    private static async Task PrintValuesAsync(Invocation run, IAsyncEnumerable<KeyValuePair<string, Versioned<JsonElement>>> entries)
-    {
-        if (run.IsJson)
-        {
-            await PrintArrayAsync(run, entries.Select(entry => KeyOutput.Of(entry.Key, entry.Value)));
-            return;
-        }
-
-        await foreach (var (key, current) in entries)
-        {
-            foreach (var value in current.Siblings)
-            {
-                await run.Terminal.Out.WriteLineAsync($"{KeyText.Format(key)}\t{PlainText.EscapeControlCharacters(value.GetRawText())}");
-            }
+            await run.Terminal.Out.WriteLineAsync(line);
         }
     }
 

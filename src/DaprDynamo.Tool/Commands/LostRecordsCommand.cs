@@ -33,10 +33,7 @@ internal static class LostRecordsCommand
                 static lost => lost.NodeId,
                 run.Stopping);
             var losses = reports.ConvertAll(report => report.Response);
-            foreach (var line in run.IsJson ? [JsonOutput.ToSingleLineJson(losses)] : losses.SelectMany(Describe))
-            {
-                await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(line));
-            }
+            await run.PrintAsync(losses, losses.SelectMany(Describe));
 
             var pending = reports.FindAll(report => run.ValueOf(acknowledge) && report.Response.Unacknowledged > 0);
             if (pending.Count > 0 && !run.ValueOf(yes))

@@ -19,32 +19,17 @@ internal static class MembersCommand
             await using var cluster = await run.ConnectAsync();
             var response = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
             var members = response.Members.Where(member => run.ValueOf(all) || member.State != MemberState.Left).ToList();
-            if (run.IsJson)
+            await run.PrintAsync(members.Select(member => MemberLine.Of(member, response)), CreateMemberTable(members));
+            string?[] summaries = run.IsJson ? [] : [response.Zones?.Summary, response.Upgrade?.Summary];
+            foreach (var summary in summaries.OfType<string>())
             {
-                var lines = members.Select(member => MemberLine.Of(member, response));
-                await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(lines));
-            }
-            else
-            {
-                run.Terminal.Write(CreateMemberTable(members));
-                await WriteZoneStateAsync(run.Terminal.Out, response.Zones);
-                await WriteUpgradeStateAsync(run.Terminal.Out, response);
+                await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(summary));
             }
 
-            foreach (var problem in ListProblems(response).OfType<string>())
-            {
-                await run.Terminal.WriteMessageAsync(problem);
-            }
-
+            await run.Terminal.WriteMessagesAsync(ListProblems(response).OfType<string>());
             return ExitCodes.Success;
         });
     }
-
-    private static Task WriteZoneStateAsync(TextWriter output, ZonesResponse? zones) =>
-        zones is null ? Task.CompletedTask : output.WriteLineAsync(PlainText.EscapeControlCharacters(zones.Summary));
-
-    private static Task WriteUpgradeStateAsync(TextWriter output, MembersResponse response) =>
-        response.Upgrade is { } upgrade ? output.WriteLineAsync(PlainText.EscapeControlCharacters(upgrade.Summary)) : Task.CompletedTask;
 
     private static IEnumerable<string?> ListProblems(MembersResponse response) =>
     [

@@ -51,7 +51,8 @@ internal static class OkToStopCommand
             var checks = new StopSafetyChecker(await run.FindClusterAsync(), run.ValueOf(node), Select);
             var limit = run.ValueOf(wait) ? TimeSpan.FromSeconds(run.ValueOf(timeout)) : TimeSpan.Zero;
             var result = await run.Terminal.ShowProgressAsync("Checking", show => checks.RunAsync(limit, show, run.Stopping));
-            await PrintAsync(run, result);
+            var stop = Describe($"Stop {result.NodeId}", result.Stop);
+            await run.PrintAsync(result, stop.Concat(Describe($"Erase the disk of {result.NodeId}", result.LoseDisk)));
             return Select(result).Verdict switch
             {
                 SafetyVerdict.Safe => ExitCodes.Success,
@@ -59,17 +60,6 @@ internal static class OkToStopCommand
                 _ => ExitCodes.SafetyUnknown,
             };
         });
-    }
-
-    private static async Task PrintAsync(Invocation run, OkToStopResponse result)
-    {
-        string[] lines = run.IsJson
-            ? [JsonOutput.ToSingleLineJson(result)]
-            : [.. Describe($"Stop {result.NodeId}", result.Stop), .. Describe($"Erase the disk of {result.NodeId}", result.LoseDisk)];
-        foreach (var line in lines)
-        {
-            await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(line));
-        }
     }
 
     private static IEnumerable<string> Describe(string action, SafetyResponse safety)

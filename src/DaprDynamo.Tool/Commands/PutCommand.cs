@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Tool.Arguments;
 using DaprDynamo.Tool.CommandLine;
@@ -79,21 +78,20 @@ internal static class PutCommand
     private static async Task<int> PrintOutcomeAsync(Invocation run, string key, WriteOutcome outcome)
     {
         var shown = KeyText.Format(key);
-        if (run.IsJson)
-        {
-            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(WriteReport.Of(key, outcome)));
-        }
-        else if (outcome.IsWritten)
+        var (isWritten, current) = outcome;
+        await run.PrintAsync(
+            new { Written = isWritten, key, Values = current.Siblings, current.Clock, Etag = current.ETag, current.ExpiresAt });
+        if (isWritten && !run.IsJson)
         {
             await run.Terminal.WriteMessageAsync($"Wrote {shown}.");
         }
 
-        if (outcome.IsWritten)
+        if (isWritten)
         {
             return ExitCodes.Success;
         }
 
-        var reason = outcome.Current switch
+        var reason = current switch
         {
             { HasConflict: true } found => $"{shown} has {found.Siblings.Count} concurrent values. "
                 + $"Inspect them with 'get', then use --if-match {ETagText.FormatUnquoted(found.ETag)} to replace them.",
@@ -102,13 +100,5 @@ internal static class PutCommand
         };
         await run.Terminal.WriteMessageAsync($"Nothing was written: {reason}");
         return ExitCodes.ConditionNotMet;
-    }
-
-    private sealed record WriteReport(
-        bool Written, string Key, IReadOnlyList<JsonElement> Values, string? Clock, string? Etag, DateTimeOffset? ExpiresAt)
-        : KeyOutput(Key, Values, Clock, Etag, ExpiresAt)
-    {
-        internal static WriteReport Of(string key, WriteOutcome outcome) =>
-            new(outcome.IsWritten, key, outcome.Current.Siblings, outcome.Current.Clock, outcome.Current.ETag, outcome.Current.ExpiresAt);
     }
 }

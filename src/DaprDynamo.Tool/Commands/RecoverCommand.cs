@@ -34,10 +34,7 @@ internal static class RecoverCommand
                 warnings.Add($"{shortage} A recovery cannot be cancelled, so enlarge the volumes first.");
             }
 
-            foreach (var line in plan.Describe().Concat(warnings))
-            {
-                await run.Terminal.WriteMessageAsync(line);
-            }
+            await run.Terminal.WriteMessagesAsync(plan.Describe().Concat(warnings));
 
             if (!run.ValueOf(yes))
             {
@@ -60,10 +57,7 @@ internal static class RecoverCommand
             });
             var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
             await run.PrintAsync(plan, $"Removed {string.Join(", ", plan.Lost)}. The cluster serves requests again.");
-            foreach (var line in DescribeNextSteps(cluster, plan, ring, members))
-            {
-                await run.Terminal.WriteMessageAsync(line);
-            }
+            await run.Terminal.WriteMessagesAsync(DescribeNextSteps(cluster, plan, ring, members));
         }
         catch (OperationCanceledException) when (run.Stopping.IsCancellationRequested)
         {

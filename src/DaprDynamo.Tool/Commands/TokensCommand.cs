@@ -24,27 +24,11 @@ internal static class TokensCommand
                 static tokens => tokens.NodeId,
                 run.Stopping);
             var lines = Summarize(reports);
-            if (run.IsJson)
-            {
-                await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(lines));
-            }
-            else if (lines.Count == 0)
-            {
-                await run.Terminal.Out.WriteLineAsync("The nodes require no token.");
-            }
-            else
-            {
-                run.Terminal.Write(CreateTable(lines, reports.Count));
-            }
-
-            foreach (var report in reports)
-            {
-                foreach (var error in report.Response.Errors ?? [])
-                {
-                    await run.Terminal.WriteMessageAsync($"Invalid on {report.NodeId}: {PlainText.EscapeControlCharacters(error)}.");
-                }
-            }
-
+            await (lines.Count == 0
+                ? run.PrintAsync(lines, "The nodes require no token.")
+                : run.PrintAsync(lines, CreateTable(lines, reports.Count)));
+            await run.Terminal.WriteMessagesAsync(
+                reports.SelectMany(report => report.Response.Errors ?? [], (report, error) => $"Invalid on {report.NodeId}: {error}."));
             return ExitCodes.Success;
         });
     }

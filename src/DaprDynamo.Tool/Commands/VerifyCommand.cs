@@ -114,9 +114,6 @@ internal static class VerifyCommand
             $"State:   {state}{explanation}",
             $"Moment:  {consistency}",
         ];
-        foreach (var line in run.IsJson ? [JsonOutput.ToSingleLineJson(json)] : lines)
-        {
-            await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(line));
-        }
+        await run.PrintAsync(json, lines);
     }
 }

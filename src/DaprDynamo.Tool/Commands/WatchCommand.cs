@@ -1,6 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
-using DaprDynamo.Client;
+using System.Text.Json;
 using DaprDynamo.Tool.Arguments;
 using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Keys;
@@ -30,8 +29,10 @@ internal static class WatchCommand
             {
                 await foreach (var change in cluster.Keys.WatchAsync(run.ValueOf(prefix), position, run.Stopping))
                 {
-                    await run.Terminal.Out.WriteLineAsync(
-                        run.IsJson ? JsonOutput.ToSingleLineJson(ChangeLine.Of(change)) : Describe(change));
+                    var kind = JsonNamingPolicy.CamelCase.ConvertName(change.Kind.ToString());
+                    await run.PrintAsync(
+                        new { change.Key, Change = kind, Etag = change.ETag, change.Position },
+                        FormattableString.Invariant($"{DateTimeOffset.Now:HH:mm:ss}  {kind,-7}  {KeyText.Format(change.Key)}"));
                 }
             }
             catch (OperationCanceledException) when (run.Stopping.IsCancellationRequested)
@@ -41,23 +42,5 @@ internal static class WatchCommand
 
             return ExitCodes.Success;
         });
-    }
-
-    private static string Describe(ChangedKey change) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{DateTimeOffset.Now:HH:mm:ss}  {FormatChangeKind(change.Kind),-7}  {KeyText.Format(change.Key)}");
-
-    private static string FormatChangeKind(KeyChangeKind kind) => kind switch
-    {
-        KeyChangeKind.Created => "created",
-        KeyChangeKind.Updated => "updated",
-        KeyChangeKind.Deleted => "deleted",
-        _ => "expired",
-    };
-
-    private sealed record ChangeLine(string Key, string Change, string? Etag, string? Position)
-    {
-        internal static ChangeLine Of(ChangedKey change) => new(change.Key, FormatChangeKind(change.Kind), change.ETag, change.Position);
     }
 }

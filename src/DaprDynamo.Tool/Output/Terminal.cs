@@ -72,6 +72,15 @@ internal sealed record Terminal
     /// <summary>Writes a one-line message to standard error.</summary>
     internal Task WriteMessageAsync(string message) => Error.WriteLineAsync(PlainText.EscapeControlCharacters(message));
 
+    /// <summary>Writes each message as one line to standard error.</summary>
+    internal async Task WriteMessagesAsync(IEnumerable<string> messages)
+    {
+        foreach (var message in messages)
+        {
+            await WriteMessageAsync(message);
+        }
+    }
+
     /// <summary>Prompts the user to confirm an irreversible action.</summary>
     /// <param name="cluster">The cluster that would change. It may come from saved settings that the user has forgotten.</param>
     /// <exception cref="ToolException">The user declined, or standard input is not a terminal.</exception>
