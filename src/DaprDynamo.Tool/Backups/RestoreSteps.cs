@@ -89,9 +89,9 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     }
 
     /// <summary>Writes and deletes the keys of an increment.</summary>
-    internal async Task<RestoreOutcome> WriteChangesAsync(bool isDryRun, bool isConfirmed)
+    internal async Task<RestoreOutcome> WriteChangesAsync(bool isDryRun)
     {
-        if (!isDryRun && !isConfirmed)
+        if (!isDryRun && !run.IsConfirmed)
         {
             await ConfirmAsync(await WriteAsync(isDryRun: true), filter.Prefixes);
             input.Position = 0;
@@ -101,10 +101,10 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, C
     }
 
     /// <summary>Returns the selected keys to their saved state. Deletes come last, so that a failed restore has removed nothing.</summary>
-    internal async Task<RestoreOutcome> WriteAndDeleteExtraAsync(bool isDryRun, bool isConfirmed)
+    internal async Task<RestoreOutcome> WriteAndDeleteExtraAsync(bool isDryRun)
     {
         var extra = await KeyProgress.ShowAsync(run.Terminal, "Finding extra keys", FindExtraAsync, run.Stopping);
-        if (isDryRun || !isConfirmed)
+        if (isDryRun || !run.IsConfirmed)
         {
             input.Position = 0;
             var predicted = (await WriteAsync(isDryRun: true)).With(extra.Found);

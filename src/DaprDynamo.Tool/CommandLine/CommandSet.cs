@@ -40,6 +40,9 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     /// <summary>The option that selects JSON output.</summary>
     internal Option<bool> Json => _json;
 
+    /// <summary>The option of the commands that prompt before an irreversible action; see <see cref="Invocation.ConfirmAsync"/>.</summary>
+    internal Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Skip the confirmation prompt." };
+
     /// <summary>The terminal, for commands that do not need an <see cref="Invocation"/>.</summary>
     internal Terminal Terminal => terminal;
 
@@ -98,6 +101,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
             {
                 Api = api,
                 HasLocalPort = FindGivenPort(parsed) is not null,
+                IsConfirmed = parsed.GetValue(Yes),
             });
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

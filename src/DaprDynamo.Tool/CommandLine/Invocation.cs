@@ -21,6 +21,9 @@ internal sealed record Invocation(
     /// <summary>Whether <c>--port</c> was given, which selects a local cluster and no other.</summary>
     internal bool HasLocalPort { get; init; }
 
+    /// <summary>Whether <c>--yes</c> was given.</summary>
+    internal bool IsConfirmed { get; init; }
+
     private ClusterFinder Finder => new(LocalPort, HasLocalPort ? [] : ClusterFinder.RunFilePorts);
 
     internal T? ValueOf<T>(Option<T> option) => Parsed.GetValue(option);
@@ -45,6 +48,11 @@ internal sealed record Invocation(
 
         return cluster;
     }
+
+    /// <summary>Prompts the user to confirm an irreversible action, unless <c>--yes</c> was given.</summary>
+    /// <inheritdoc cref="Terminal.ConfirmAsync" path="/exception"/>
+    internal Task ConfirmAsync(ClusterClients cluster, string question) =>
+        IsConfirmed ? Task.CompletedTask : Terminal.ConfirmAsync(cluster.Name, question);
 
     /// <summary>Prints the result as JSON if <c>--json</c> was given, and otherwise the lines.</summary>
     internal async Task PrintAsync<T>(T result, params IEnumerable<string> lines)

@@ -34,10 +34,9 @@ internal static class DeleteCommand
             CustomParser = KeyArguments.ParseKey,
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Report what would be deleted, and change nothing." };
-        var yes = Confirmation.CreateYesOption();
         var command = new CommandWithHelpFooter("delete", "Deletes a key, or all keys with a prefix.", HelpFooter)
         {
-            key, match, clock, quorum, prefix, dryRun, yes,
+            key, match, clock, quorum, prefix, dryRun, set.Yes,
         };
         var bounds = new RangeOptions();
         bounds.AddTo(command);
@@ -66,7 +65,7 @@ internal static class DeleteCommand
             if (run.ValueOf(prefix) is { } common)
             {
                 var range = bounds.Read(run, common);
-                return await DeleteAllAsync(run, cluster, range, run.ValueOf(quorum), run.ValueOf(dryRun), run.ValueOf(yes));
+                return await DeleteAllAsync(run, cluster, range, run.ValueOf(quorum), run.ValueOf(dryRun));
             }
 
             return run.ValueOf(dryRun)
@@ -114,10 +113,9 @@ internal static class DeleteCommand
         return ExitCodes.ConditionNotMet;
     }
 
-    private static async Task<int> DeleteAllAsync(
-        Invocation run, ClusterClients cluster, KeyRange range, int? quorum, bool isDryRun, bool isConfirmed)
+    private static async Task<int> DeleteAllAsync(Invocation run, ClusterClients cluster, KeyRange range, int? quorum, bool isDryRun)
     {
-        if (isDryRun || !isConfirmed)
+        if (isDryRun || !run.IsConfirmed)
         {
             var found = await new OperatorWrites(cluster.Keys).CountAllAsync(range, quorum, run.Stopping);
             var matches = CountText.OfKeys(found) + RangeOptions.Describe(range);
@@ -127,7 +125,7 @@ internal static class DeleteCommand
                 return ExitCodes.Success;
             }
 
-            await run.Terminal.ConfirmAsync(cluster.Name, $"Delete {matches}?");
+            await run.ConfirmAsync(cluster, $"Delete {matches}?");
         }
 
         var count = await run.Terminal.RunWritesAsync(

@@ -16,11 +16,13 @@ internal static class LostRecordsCommand
     {
         var node = MemberReports.CreateNodeArgument();
         var acknowledge = new Option<bool>("--acknowledge") { Description = "Stop reporting the shown records in alerts and listings." };
-        var yes = Confirmation.CreateYesOption();
-        var command = new Command("lost-records", "Shows the corrupt records that no replica could restore.") { node, acknowledge, yes };
+        var command = new Command("lost-records", "Shows the corrupt records that no replica could restore.")
+        {
+            node, acknowledge, set.Yes,
+        };
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
-            if (run.ValueOf(yes) && !run.ValueOf(acknowledge))
+            if (run.IsConfirmed && !run.ValueOf(acknowledge))
             {
                 throw new ToolException("--yes applies only to --acknowledge.", ExitCodes.BadArguments);
             }
@@ -36,10 +38,9 @@ internal static class LostRecordsCommand
             await run.PrintAsync(losses, losses.SelectMany(Describe));
 
             var pending = reports.FindAll(report => run.ValueOf(acknowledge) && report.Response.Unacknowledged > 0);
-            if (pending.Count > 0 && !run.ValueOf(yes))
+            if (pending.Count > 0)
             {
-                await run.Terminal.ConfirmAsync(
-                    cluster.Name, "Acknowledge these losses? The keys will then look as if they had been deleted.");
+                await run.ConfirmAsync(cluster, "Acknowledge these losses? The keys will then look as if they had been deleted.");
             }
 
             foreach (var report in pending)

@@ -47,7 +47,6 @@ internal sealed class PurgeCommand
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "List what would be removed, and change nothing." };
-    private readonly Option<bool> _yes = Confirmation.CreateYesOption();
 
     internal static Command Create(CommandSet set)
     {
@@ -55,7 +54,7 @@ internal sealed class PurgeCommand
         purge._status.CompletionSources.Add([.. StatusByName.Keys]);
         var command = new Command("purge", "Removes workflow instances that have ended. Their applications can keep running.")
         {
-            purge._id, purge._app, purge._namespace, purge._status, purge._olderThan, purge._tooLarge, purge._dryRun, purge._yes,
+            purge._id, purge._app, purge._namespace, purge._status, purge._olderThan, purge._tooLarge, purge._dryRun, set.Yes,
         };
         command.Validators.Add(result =>
         {
@@ -110,9 +109,9 @@ internal sealed class PurgeCommand
     {
         await using var cluster = await run.ConnectAsync();
         var isDryRun = run.ValueOf(_dryRun);
-        if (!isDryRun && !run.ValueOf(_yes))
+        if (!isDryRun)
         {
-            await run.Terminal.ConfirmAsync(cluster.Name, $"Permanently remove {DescribeSelection(run)}?");
+            await run.ConfirmAsync(cluster, $"Permanently remove {DescribeSelection(run)}?");
         }
 
         WorkflowStatus? status = run.ValueOf(_status) is { } name ? StatusByName[name] : null;

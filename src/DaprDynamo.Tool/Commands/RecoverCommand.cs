@@ -16,8 +16,8 @@ internal static class RecoverCommand
 
     internal static Command Create(CommandSet set)
     {
-        var yes = Confirmation.CreateYesOption();
-        var command = new Command("recover", "Restores service after most nodes are lost, by removing all that do not respond.") { yes };
+        var command = new Command("recover", "Restores service after most nodes are lost, by removing all that do not respond.");
+        command.Add(set.Yes);
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
             await using var cluster = await run.ConnectAsync();
@@ -36,10 +36,7 @@ internal static class RecoverCommand
 
             await run.Terminal.WriteMessagesAsync(plan.Describe().Concat(warnings));
 
-            if (!run.ValueOf(yes))
-            {
-                await run.Terminal.ConfirmAsync(cluster.Name, $"Permanently remove {string.Join(", ", plan.Lost)}?");
-            }
+            await run.ConfirmAsync(cluster, $"Permanently remove {string.Join(", ", plan.Lost)}?");
 
             await ExecuteAsync(run, cluster, plan);
             return ExitCodes.Success;

@@ -17,8 +17,7 @@ internal static class RemoveCommand
         {
             Description = "Remove the node even if it still responds or if it holds the only copy of some data.",
         };
-        var yes = Confirmation.CreateYesOption();
-        var command = new Command(Name, "Removes a dead node. The other nodes re-replicate its partitions.") { node, force, yes };
+        var command = new Command(Name, "Removes a dead node. The other nodes re-replicate its partitions.") { node, force, set.Yes };
         return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);
@@ -31,10 +30,7 @@ internal static class RemoveCommand
                     $"{spaceWarning} A removal cannot be cancelled. Enlarge the volumes, or start a node with Dynamo:Replaces={id}.");
             }
 
-            if (!run.ValueOf(yes))
-            {
-                await run.Terminal.ConfirmAsync(cluster.Name, $"Remove {id}? The node can rejoin only with an empty data folder.");
-            }
+            await run.ConfirmAsync(cluster, $"Remove {id}? The node can rejoin only with an empty data folder.");
 
             await run.ChangeMembersAsync(cluster, changes => changes.RemoveAsync(id, run.ValueOf(force), run.Stopping));
             var report = new RemovalReport(Name, id, Address: null, risk.Partitions, risk.PartitionsAtRisk, risk.PartitionsLost);

@@ -26,22 +26,17 @@ internal static class RescheduleCommand
             HelpName = "name",
             CustomParser = KeyArguments.ParseKey,
         };
-        var yes = Confirmation.CreateYesOption();
         var command = new Command(
             "reschedule", "After a restore, makes workflows repeat their unfinished steps. Prints the IDs to resume, encoded for URLs.")
         {
-            app, ns, yes,
+            app, ns, set.Yes,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var application = new WorkflowApp(run.ValueOf(app), run.ValueOf(ns) ?? DefaultNamespace);
             await using var cluster = await run.ConnectAsync();
-            if (!run.ValueOf(yes))
-            {
-                await run.Terminal.ConfirmAsync(
-                    cluster.Name,
-                    $"Unfinished activities will run again. Are all sidecars of {KeyText.Format(application.AppId)} stopped?");
-            }
+            await run.ConfirmAsync(
+                cluster, $"Unfinished activities will run again. Are all sidecars of {KeyText.Format(application.AppId)} stopped?");
 
             return await RescheduleAllAsync(run, cluster.Keys.ExtendLimits(), application);
         });

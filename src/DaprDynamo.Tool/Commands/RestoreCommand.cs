@@ -40,7 +40,6 @@ internal static class RestoreCommand
             "--since",
             "Overwrite and delete only the keys that have changed since this moment, which an earlier restore has printed. "
             + "The target must be another cluster, without other writes. Asks for confirmation first.");
-        var yes = Confirmation.CreateYesOption();
         var dryRun = TransferArguments.CreateDryRunOption();
         var salvage = new Option<bool>("--salvage")
         {
@@ -55,7 +54,7 @@ internal static class RestoreCommand
         var s3 = new S3Arguments();
         var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
         {
-            file, prefix, exclude, until, since, keepExisting, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate,
+            file, prefix, exclude, until, since, keepExisting, overwrite, deleteExtra, set.Yes, dryRun, salvage, fast, transfer.Rate,
             transfer.Timeout, s3.Endpoint, s3.Addressing,
         };
         command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
@@ -72,7 +71,7 @@ internal static class RestoreCommand
         command.RejectTogether(since, salvage, "--since needs an intact chain. Select its last intact moment with --until, not --salvage.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            if (run.ValueOf(yes) && !run.ValueOf(deleteExtra) && (run.ValueOf(since) ?? run.ValueOf(until)) is null)
+            if (run.IsConfirmed && !run.ValueOf(deleteExtra) && (run.ValueOf(since) ?? run.ValueOf(until)) is null)
             {
                 throw new ToolException("--yes applies only to --delete-extra, --since and --until.", ExitCodes.BadArguments);
             }
@@ -94,13 +93,13 @@ internal static class RestoreCommand
             };
             if (moments.Until is { } time)
             {
-                await restore.CheckMomentAsync(time, isConfirmed: run.ValueOf(yes) || run.ValueOf(dryRun));
+                await restore.CheckMomentAsync(time, isConfirmed: run.IsConfirmed || run.ValueOf(dryRun));
             }
 
             var outcome = await ((run.ValueOf(deleteExtra), restore.AppliesChanges) switch
             {
-                (true, _) => restore.WriteAndDeleteExtraAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes)),
-                (_, true) => restore.WriteChangesAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes)),
+                (true, _) => restore.WriteAndDeleteExtraAsync(run.ValueOf(dryRun)),
+                (_, true) => restore.WriteChangesAsync(run.ValueOf(dryRun)),
                 _ => restore.WriteAsync(run.ValueOf(dryRun)),
             });
             outcome = outcome with { Result = outcome.Result with { Damage = outcome.Result.Damage ?? source.Damage } };
