@@ -40,6 +40,10 @@ internal static class KeyArguments
         CustomParser = ParseKey,
     };
 
+    /// <summary>Creates an option whose value is a key, or a part of one.</summary>
+    internal static Option<string?> CreateKeyOption(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName, CustomParser = ParseKey };
+
     /// <summary>Parses a key or a prefix, which may be quoted as <see cref="KeyText"/> prints it.</summary>
     internal static string ParseKey(ArgumentResult result) => result.Tokens is [var token] ? KeyText.Parse(token.Value) : "";
 
@@ -75,44 +79,20 @@ internal static class KeyArguments
     };
 
     /// <summary>Creates an option for a future time with an offset, such as <c>2030-01-31T12:00:00Z</c>.</summary>
-    internal static Option<DateTimeOffset?> CreateTimeOption(string name, string description) => new(name)
+    internal static Option<DateTimeOffset?> CreateTimeOption(string name, string description) =>
+        CreateMomentOption(name, description).Require(
+            text => ExpiryParser.ParseTime(text) is not { } time || time > TimeProvider.System.GetUtcNow(),
+            text => $"{name} must be in the future, but '{text}' has passed.");
+
+    /// <summary>Creates an option for any time with an offset.</summary>
+    internal static Option<DateTimeOffset?> CreateMomentOption(string name, string description) => new Option<DateTimeOffset?>(name)
     {
         Description = description + " Include the offset: 2030-01-31T12:00:00Z, 2030-01-31T13:00+01:00.",
         HelpName = "date",
-        CustomParser = ParseFutureTime,
-    };
-
-    /// <summary>Creates an option for any time with an offset.</summary>
-    internal static Option<DateTimeOffset?> CreateMomentOption(string name, string description)
-    {
-        var option = CreateTimeOption(name, description);
-        option.CustomParser = ParseTime;
-        return option;
-    }
-
-    private static DateTimeOffset? ParseTime(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        var time = ExpiryParser.ParseTime(text);
-        if (time is null)
-        {
-            result.AddError($"{result.Argument.Name} must be a time with an offset, such as 2030-01-31T12:00:00Z, not '{text}'.");
-        }
-
-        return time;
-    }
-
-    private static DateTimeOffset? ParseFutureTime(ArgumentResult result)
-    {
-        var time = ParseTime(result);
-        if (time <= TimeProvider.System.GetUtcNow())
-        {
-            result.AddError($"{result.Argument.Name} must be in the future, but '{result.Tokens[0].Value}' has passed.");
-            return null;
-        }
-
-        return time;
-    }
+        CustomParser = result => ExpiryParser.ParseTime(result.Tokens[0].Value),
+    }.Require(
+        text => ExpiryParser.ParseTime(text) is not null,
+        text => $"{name} must be a time with an offset, such as 2030-01-31T12:00:00Z, not '{text}'.");
 
     internal static TimeSpan? ParseDuration(ArgumentResult result)
     {

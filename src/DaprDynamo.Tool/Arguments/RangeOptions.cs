@@ -9,9 +9,11 @@ namespace DaprDynamo.Tool.Arguments;
 /// <summary>The options <c>--start</c> and <c>--end</c>, which narrow a command's prefix to a range.</summary>
 internal sealed class RangeOptions
 {
-    internal Option<string?> Start { get; } = CreateBound("--start", "Only keys from this one on, in byte order. Include the prefix.");
+    internal Option<string?> Start { get; } =
+        KeyArguments.CreateKeyOption("--start", "key", "Only keys from this one on, in byte order. Include the prefix.");
 
-    internal Option<string?> End { get; } = CreateBound("--end", "Only keys below this one, in byte order. Include the prefix.");
+    internal Option<string?> End { get; } =
+        KeyArguments.CreateKeyOption("--end", "key", "Only keys below this one, in byte order. Include the prefix.");
 
     /// <summary>Describes a range for a sentence about keys, such as " with the prefix 'a/' below 'a/5'".</summary>
     internal static string Describe(KeyRange range) => KeyText.DescribePrefix(range.Prefix)
@@ -34,7 +36,4 @@ internal sealed class RangeOptions
     }
 
     internal KeyRange Read(Invocation run, string prefix) => new(prefix) { Start = run.ValueOf(Start), End = run.ValueOf(End) };
-
-    private static Option<string?> CreateBound(string name, string description) =>
-        new(name) { Description = description, HelpName = "key", CustomParser = KeyArguments.ParseKey };
 }

@@ -14,9 +14,13 @@ internal static class OptionRules
 
     /// <summary>Rejects a command line that contains both of two options or arguments, because one of them would be ignored.</summary>
     internal static void RejectTogether(this Command command, Symbol first, Symbol second, string message) =>
+        command.RejectIf(result => result.WasSpecified(first) && result.WasSpecified(second), message);
+
+    /// <summary>Rejects a command line that meets a condition.</summary>
+    internal static void RejectIf(this Command command, Func<CommandResult, bool> isInvalid, string message) =>
         command.Validators.Add(result =>
         {
-            if (result.WasSpecified(first) && result.WasSpecified(second))
+            if (isInvalid(result))
             {
                 result.AddError(message);
             }

@@ -28,11 +28,7 @@ internal static class DeleteCommand
         var match = KeyArguments.CreateIfMatchOption("Delete only if the key's ETag matches (see 'get --json').");
         var clock = KeyArguments.CreateVectorClockOption("Deletes only the values that 'get' returned.");
         var quorum = KeyArguments.CreateQuorumOption();
-        var prefix = new Option<string?>("--prefix")
-        {
-            Description = "Delete all keys with this prefix. Asks for confirmation first.",
-            CustomParser = KeyArguments.ParseKey,
-        };
+        var prefix = TransferArguments.CreatePrefixOption("Delete all keys with this prefix. Asks for confirmation first.");
         var dryRun = new Option<bool>("--dry-run") { Description = "Report what would be deleted, and change nothing." };
         var command = new CommandWithHelpFooter("delete", "Deletes a key, or all keys with a prefix.", HelpFooter)
         {
@@ -40,17 +36,9 @@ internal static class DeleteCommand
         };
         var bounds = new RangeOptions();
         bounds.AddTo(command);
-        command.Validators.Add(result =>
-        {
-            if (result.WasSpecified(key) == result.WasSpecified(prefix))
-            {
-                result.AddError("Specify either a key or --prefix.");
-            }
-            else if (result.WasSpecified(key) && Array.Find([bounds.Start, bounds.End], result.WasSpecified) is { } bound)
-            {
-                result.AddError($"{bound.Name} applies only to --prefix, not to a single key.");
-            }
-        });
+        command.RejectIf(result => result.WasSpecified(key) == result.WasSpecified(prefix), "Specify either a key or --prefix.");
+        command.RejectTogether(key, bounds.Start, "--start applies only to --prefix, not to a single key.");
+        command.RejectTogether(key, bounds.End, "--end applies only to --prefix, not to a single key.");
         command.RejectTogether(match, clock, "Use either --if-match or --clock.");
         foreach (var option in new Option[] { match, clock })
         {

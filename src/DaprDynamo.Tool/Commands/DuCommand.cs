@@ -27,12 +27,8 @@ internal static class DuCommand
             Description = "Maximum number of keys, and of folders on each level.",
             DefaultValueFactory = _ => 10,
         }.InRange(1, MaxTop);
-        var delimiter = new Option<string?>("--delimiter")
-        {
-            Description = "The text that ends a folder's name. Default: '||', / and any colon before a /.",
-            HelpName = "text",
-            CustomParser = KeyArguments.ParseKey,
-        };
+        var delimiter = KeyArguments.CreateKeyOption(
+            "--delimiter", "text", "The text that ends a folder's name. Default: '||', / and any colon before a /.");
         var colons = new Option<bool>("--colons") { Description = "Also end folders at colons in --json, as the table does." };
         var command = new Command("du", "Shows the largest folders and keys, by the size of their values in one replica.")
         {

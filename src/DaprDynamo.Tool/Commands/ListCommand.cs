@@ -26,12 +26,8 @@ internal static class ListCommand
         };
         var limit = new Option<int?>("--limit") { Description = "Maximum number of keys and folders. Default: no limit." }.InRange(1);
         var values = new Option<bool>("--values") { Description = "Also print the values." };
-        var delimiter = new Option<string?>("--delimiter")
-        {
-            Description = "Group keys into folders whose names end with this text, such as / or '||'.",
-            HelpName = "text",
-            CustomParser = KeyArguments.ParseKey,
-        };
+        var delimiter = KeyArguments.CreateKeyOption(
+            "--delimiter", "text", "Group keys into folders whose names end with this text, such as / or '||'.");
         var reverse = new Option<bool>("--reverse") { Description = "List in descending order. --start remains the lower bound." };
         var filter = KeyArguments.CreateFilterOption();
         var count = new Option<bool>("--count") { Description = "Print only the number of keys." };

@@ -29,13 +29,9 @@ internal static class PatchCommand
         };
         shared.AddOptionsTo(command);
         command.RejectTogether(input.Text, input.File, "Specify either a patch or --file.");
-        command.Validators.Add(result =>
-        {
-            if (result.WasSpecified(shared.InitialTtl) && !result.GetValue(create))
-            {
-                result.AddError("--initial-ttl applies only to a new key, so it needs --create.");
-            }
-        });
+        command.RejectIf(
+            result => result.WasSpecified(shared.InitialTtl) && !result.GetValue(create),
+            "--initial-ttl applies only to a new key, so it needs --create.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var text = await input.ReadAsync(run, isPlainText: false);

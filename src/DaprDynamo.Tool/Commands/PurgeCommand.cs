@@ -56,14 +56,11 @@ internal sealed class PurgeCommand
         {
             purge._id, purge._app, purge._namespace, purge._status, purge._olderThan, purge._tooLarge, purge._dryRun, set.Yes,
         };
-        command.Validators.Add(result =>
-        {
-            // Such an instance may still finish, from memory or with a higher limit, so the user must decide about each.
-            if (result.WasSpecified(purge._tooLarge) && !result.WasSpecified(purge._id))
-            {
-                result.AddError("--too-large needs an instance's ID. 'workflows list --status stalled' finds stalled ones.");
-            }
-        });
+
+        // Such an instance may still finish, from memory or with a higher limit, so the user must decide about each.
+        command.RejectIf(
+            result => result.WasSpecified(purge._tooLarge) && !result.WasSpecified(purge._id),
+            "--too-large needs an instance's ID. 'workflows list --status stalled' finds stalled ones.");
         return WorkflowsCommand.ConfigureSearch(set, command, purge._app, isMutating: true, purge.RunAsync);
     }
 

@@ -38,18 +38,10 @@ internal static class PutCommand
             key, value.Text, value.File, text, create, match, overwrite, clock, ttl, expiresAt, noExpiry, quorum,
         };
         command.RejectTogether(value.Text, value.File, "Specify either a value or --file.");
-        command.Validators.Add(result =>
-        {
-            if (new Option[] { create, match, overwrite, clock }.Count(result.WasSpecified) > 1)
-            {
-                result.AddError("Use only one of --create, --if-match, --overwrite and --clock.");
-            }
-
-            if (new Option[] { ttl, expiresAt, noExpiry }.Count(result.WasSpecified) > 1)
-            {
-                result.AddError("Use only one of --ttl, --expires-at and --no-expiry.");
-            }
-        });
+        Option[] modes = [create, match, overwrite, clock];
+        Option[] expiries = [ttl, expiresAt, noExpiry];
+        command.RejectIf(result => modes.Count(result.WasSpecified) > 1, "Use only one of --create, --if-match, --overwrite and --clock.");
+        command.RejectIf(result => expiries.Count(result.WasSpecified) > 1, "Use only one of --ttl, --expires-at and --no-expiry.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var input = await value.ReadAsync(run, run.ValueOf(text));

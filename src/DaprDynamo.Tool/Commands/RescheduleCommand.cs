@@ -20,12 +20,7 @@ internal static class RescheduleCommand
     internal static Command Create(CommandSet set)
     {
         var app = new Argument<string>("app-id") { Description = "The Dapr app ID.", CustomParser = KeyArguments.ParseKey };
-        var ns = new Option<string?>("--namespace")
-        {
-            Description = $"The application's namespace. Default: {DefaultNamespace}.",
-            HelpName = "name",
-            CustomParser = KeyArguments.ParseKey,
-        };
+        var ns = KeyArguments.CreateKeyOption("--namespace", "name", $"The application's namespace. Default: {DefaultNamespace}.");
         var command = new Command(
             "reschedule", "After a restore, makes workflows repeat their unfinished steps. Prints the IDs to resume, encoded for URLs.")
         {

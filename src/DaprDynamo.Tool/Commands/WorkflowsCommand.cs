@@ -22,10 +22,10 @@ internal static class WorkflowsCommand
     };
 
     internal static Option<string?> CreateAppOption() =>
-        CreateKeyPartOption("--app", "app-id", "The Dapr app ID. Default: all applications.");
+        KeyArguments.CreateKeyOption("--app", "app-id", "The Dapr app ID. Default: all applications.");
 
     internal static Option<string?> CreateNamespaceOption() =>
-        CreateKeyPartOption("--namespace", "name", "The application's namespace. Default: any.");
+        KeyArguments.CreateKeyOption("--namespace", "name", "The application's namespace. Default: any.");
 
     /// <summary>Configures a command that searches all keys for applications unless <c>--app</c> names one.</summary>
     internal static Command ConfigureSearch(
@@ -43,13 +43,10 @@ internal static class WorkflowsCommand
             }
         });
 
-    private static Option<string?> CreateKeyPartOption(string name, string helpName, string description) =>
-        new(name) { Description = description, HelpName = helpName, CustomParser = KeyArguments.ParseKey };
-
     private static Command CreateList(CommandSet set)
     {
         var app = CreateAppOption();
-        var id = CreateKeyPartOption("--id", "prefix", "List only the instances whose ID starts with this text.");
+        var id = KeyArguments.CreateKeyOption("--id", "prefix", "List only the instances whose ID starts with this text.");
         var name = new Option<string?>("--name") { Description = "List only workflows whose name contains this text.", HelpName = "text" };
         string[] statuses = [.. WorkflowFilter.Statuses.Select(WorkflowJson.NameOf)];
         var status = new Option<string?>("--status") { Description = "List only the instances with this status." }.Require(
