@@ -1,6 +1,7 @@
 using DaprDynamo.Backup.Archives;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Following;
+using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.CommandLine;
@@ -14,8 +15,7 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
 {
     private static readonly TimeSpan ObstacleInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Lock _lock = new();
-    private long? _obstacleAt;
+    private readonly LogRateLimiter<string> _limiter = new(ObstacleInterval, TimeProvider.System);
     private string? _reportFailure;
 
     /// <summary>The latest obstacle, even if it was not printed; null if there has been none.</summary>
@@ -47,17 +47,12 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
     /// <summary>Prints why the next backup must wait, at most once a minute.</summary>
     public void ReportObstacle(string reason)
     {
-        lock (_lock)
+        LastObstacle = reason;
+
+        // All reasons count as one kind, because they can contain numbers and keys.
+        if (_limiter.Admit(nameof(ReportObstacle)) is not null)
         {
-            LastObstacle = reason;
-            if (_obstacleAt is { } last && TimeProvider.System.GetElapsedTime(last) < ObstacleInterval)
-            {
-                return;
-            }
-
-            _obstacleAt = TimeProvider.System.GetTimestamp();
+            run.Terminal.Error.WriteLine(PlainText.EscapeControlCharacters($"Waiting: {reason}"));
         }
-
-        run.Terminal.Error.WriteLine(PlainText.EscapeControlCharacters($"Waiting: {reason}"));
     }
 }

@@ -24,9 +24,9 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         cluster.Nodes,
         members => FindMember(members, nodeId) switch
         {
-            { State: MemberState.Ready, Phase: ChangePhase.None } => ChangeStatus.Complete,
-            null or { State: MemberState.Left } => ChangeStatus.Pending($"Waiting for {nodeId} to start."),
-            _ => CreatePendingStatus($"{nodeId} is joining", members, leaderId: nodeId),
+            { State: MemberState.Ready, Phase: ChangePhase.None } => null,
+            null or { State: MemberState.Left } => $"Waiting for {nodeId} to start.",
+            _ => DescribeProgress($"{nodeId} is joining", members, leaderId: nodeId),
         },
         cancellationToken);
 
@@ -43,9 +43,9 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
             [leaver, .. cluster.Nodes],
             members => FindMember(members, nodeId) switch
             {
-                null or { State: MemberState.Left } => ChangeStatus.Complete,
+                null or { State: MemberState.Left } => null,
                 { State: MemberState.Ready, IsLeaveRequested: false } => throw CreateCancelledLeaveError(nodeId),
-                _ => CreatePendingStatus($"{nodeId} is leaving", members),
+                _ => DescribeProgress($"{nodeId} is leaving", members),
             },
             cancellationToken);
     }
@@ -102,7 +102,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     internal Task WaitUntilRemovedAsync(NodeAddress coordinator, string nodeId, CancellationToken cancellationToken) =>
         PollUntilCompleteAsync(
             [coordinator],
-            members => HasLeft(members, nodeId) ? ChangeStatus.Complete : CreatePendingStatus($"{nodeId} is being removed", members),
+            members => HasLeft(members, nodeId) ? null : DescribeProgress($"{nodeId} is being removed", members),
             cancellationToken);
 
     /// <summary>Starts a rebalance, and waits until all its steps are complete.</summary>
@@ -115,8 +115,8 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
             await PollUntilCompleteAsync(
                 [cluster.Node],
                 members => members.Members.All(member => member.Phase == ChangePhase.None)
-                    ? ChangeStatus.Complete
-                    : CreatePendingStatus("Rebalancing", members),
+                    ? null
+                    : DescribeProgress("Rebalancing", members),
                 cancellationToken);
             var plan = await TryReadRebalancePlanAsync(cancellationToken);
             if (plan is { MovedReplicas: 0, ZoneChanges: 0 })
@@ -162,10 +162,10 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     private static bool HasLeft(MembersResponse members, string nodeId) =>
         FindMember(members, nodeId) is null or { State: MemberState.Left };
 
-    private static ChangeStatus CreatePendingStatus(string description, MembersResponse members, string leaderId = "")
+    private static string DescribeProgress(string description, MembersResponse members, string leaderId = "")
     {
         var waitsFor = FindMember(members, leaderId)?.ChangeWaitsFor ?? members.ChangeWaitsFor;
-        return ChangeStatus.Pending(TransferProgress.Describe(description, waitsFor, members.Members.Select(member => member.Transfer)));
+        return TransferProgress.Describe(description, waitsFor, members.Members.Select(member => member.Transfer));
     }
 
     /// <summary>
@@ -202,23 +202,22 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
 
     /// <summary>Polls the member list until a change is complete.</summary>
     /// <param name="nodes">The nodes to poll. Each is used only if the nodes before it do not respond.</param>
-    /// <param name="describe">Derives the status of the change from a member list.</param>
+    /// <param name="describe">Derives a line of progress from a member list; null if the change is complete.</param>
     /// <returns>The member list that shows the completed change.</returns>
     private async Task<MembersResponse> PollUntilCompleteAsync(
-        IReadOnlyList<NodeAddress> nodes, Func<MembersResponse, ChangeStatus> describe, CancellationToken cancellationToken)
+        IReadOnlyList<NodeAddress> nodes, Func<MembersResponse, string?> describe, CancellationToken cancellationToken)
     {
         var lastResponseAt = TimeProvider.System.GetTimestamp();
         while (true)
         {
             if (await TryReadMembersAsync(nodes, cancellationToken) is { } members)
             {
-                var status = describe(members);
-                if (status.IsComplete)
+                if (describe(members) is not { } progress)
                 {
                     return members;
                 }
 
-                show(status.Progress);
+                show(progress);
                 lastResponseAt = TimeProvider.System.GetTimestamp();
             }
             else if (TimeProvider.System.GetElapsedTime(lastResponseAt) > UnresponsiveTimeout)
@@ -246,12 +245,5 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         }
 
         return null;
-    }
-
-    private readonly record struct ChangeStatus(bool IsComplete, string Progress)
-    {
-        internal static ChangeStatus Complete => new(IsComplete: true, "");
-
-        internal static ChangeStatus Pending(string progress) => new(IsComplete: false, progress);
     }
 }

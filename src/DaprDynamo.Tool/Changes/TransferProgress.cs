@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Tool.Changes;
@@ -6,8 +7,6 @@ namespace DaprDynamo.Tool.Changes;
 /// <summary>Formats the progress of a membership change as one line.</summary>
 internal static class TransferProgress
 {
-    private const double BytesPerKiB = 1024;
-
     /// <summary>
     /// Returns a progress line for a ring change: the totals of its partition transfers or, if no transfer is running, what the ring change
     /// is waiting for.
@@ -26,18 +25,12 @@ internal static class TransferProgress
         }
 
         var sizeTotal = transfers.TrueForAll(transfer => transfer.SizeBytesTotal is not null)
-            ? $" of {FormatSize(transfers.Sum(transfer => transfer.SizeBytesTotal!.Value))}"
+            ? $" of {SizeText.Of(transfers.Sum(transfer => transfer.SizeBytesTotal!.Value))}"
             : "";
         var left = transfers.Max(transfer => transfer.SecondsLeft) is { } seconds
             ? string.Create(CultureInfo.InvariantCulture, $", {Math.Ceiling(seconds):0} s left")
             : "";
-        return $"{what}: {done} of {total} partitions copied, {FormatSize(transfers.Sum(transfer => transfer.SizeBytesDone))}{sizeTotal}{left}.";
+        var sizeDone = SizeText.Of(transfers.Sum(transfer => transfer.SizeBytesDone));
+        return $"{what}: {done} of {total} partitions copied, {sizeDone}{sizeTotal}{left}.";
     }
-
-    private static string FormatSize(long bytes) => bytes switch
-    {
-        < 1024 => string.Create(CultureInfo.InvariantCulture, $"{bytes} bytes"),
-        < 1024 * 1024 => string.Create(CultureInfo.InvariantCulture, $"{bytes / BytesPerKiB:0.0} KiB"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / BytesPerKiB / BytesPerKiB:0.0} MiB"),
-    };
 }

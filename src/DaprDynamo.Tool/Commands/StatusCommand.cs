@@ -35,33 +35,25 @@ internal static class StatusCommand
         try
         {
             await using var cluster = await run.ConnectAsync();
-            var (status, obstacles) = await ReadFromAnyAsync(cluster, run.Stopping);
-            return status ?? DescribeUnknown(string.Join(' ', obstacles.Concat(cluster.Obstacles)));
+            List<string> obstacles = [];
+            foreach (var node in cluster.Nodes)
+            {
+                try
+                {
+                    return await ReadFromAsync(cluster, node, run.Stopping);
+                }
+                catch (DaprDynamoException failure) when (failure is DaprDynamoUnavailableException or DaprDynamoOverloadedException)
+                {
+                    obstacles.Add(failure.Message);
+                }
+            }
+
+            return DescribeUnknown(string.Join(' ', obstacles.Concat(cluster.Obstacles)));
         }
         catch (DaprDynamoUnavailableException failure)
         {
             return DescribeUnknown(failure.Message);
         }
-    }
-
-    /// <returns>The status; or else why no node could provide it.</returns>
-    private static async Task<(ClusterAssessment? Status, List<string> Obstacles)> ReadFromAnyAsync(
-        ClusterClients cluster, CancellationToken cancellationToken)
-    {
-        List<string> obstacles = [];
-        foreach (var node in cluster.Nodes)
-        {
-            try
-            {
-                return (await ReadFromAsync(cluster, node, cancellationToken), obstacles);
-            }
-            catch (DaprDynamoException failure) when (failure is DaprDynamoUnavailableException or DaprDynamoOverloadedException)
-            {
-                obstacles.Add(failure.Message);
-            }
-        }
-
-        return (null, obstacles);
     }
 
     /// <exception cref="DaprDynamoUnavailableException">The node does not respond, or knows no member.</exception>

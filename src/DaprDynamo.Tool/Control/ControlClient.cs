@@ -38,6 +38,11 @@ internal sealed class ControlClient(int port) : IDisposable
     private async Task<T> SendAsync<T>(HttpMethod method, string path, CancellationToken cancellationToken)
     {
         using var response = await SendAsync(method, path, cancellationToken);
+        return await ReadAsync<T>(response, cancellationToken);
+    }
+
+    private async Task<T> ReadAsync<T>(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
         try
         {
             return await response.Content.ReadFromJsonAsync<T>(cancellationToken) ?? throw NotAPortalError;
@@ -78,29 +83,17 @@ internal sealed class ControlClient(int port) : IDisposable
 
         using (response)
         {
-            throw await ToExceptionAsync(response, cancellationToken);
+            // A problem type that starts with "urn:" comes from a node and not from the control API. It means that the user passed a node's
+            // port instead of the portal's.
+            var problem = await ReadAsync<ProblemBody>(response, cancellationToken);
+            var isFromNode = problem.Type?.StartsWith("urn:", StringComparison.Ordinal) == true;
+            var exitCode = response.StatusCode == HttpStatusCode.NotFound ? ExitCodes.NotFound : ExitCodes.Failed;
+            throw problem.Detail is { } detail && !isFromNode ? new ToolException(detail, exitCode) : NotAPortalError;
         }
     }
 
     private ToolException NotAPortalError => new(
         $"The server at {_address} is not the portal of a local cluster. Pass the portal's port with --port.", ExitCodes.BadArguments);
-
-    private async Task<ToolException> ToExceptionAsync(HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // A problem type that starts with "urn:" comes from a node and not from the control API. It means that the user passed a node's
-            // port instead of the portal's.
-            var problem = await response.Content.ReadFromJsonAsync<ProblemBody>(cancellationToken);
-            var isFromNode = problem?.Type?.StartsWith("urn:", StringComparison.Ordinal) == true;
-            var exitCode = response.StatusCode == HttpStatusCode.NotFound ? ExitCodes.NotFound : ExitCodes.Failed;
-            return problem?.Detail is { } detail && !isFromNode ? new ToolException(detail, exitCode) : NotAPortalError;
-        }
-        catch (JsonException)
-        {
-            return NotAPortalError;
-        }
-    }
 
     private sealed record ProblemBody(string? Type, string? Detail);
 }
