@@ -1,3 +1,4 @@
+using DaprDynamo.Client;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.Tool.Control;
@@ -23,15 +24,16 @@ internal static class ControlEndpoints
             Results.Ok((await nodes.ReadNodeReportsAsync(cancellationToken)).Select(report => report.ToResponse())));
 
         // Pass CancellationToken.None when adding or removing a node, so that a caller's disconnect cannot interrupt the operation midway.
-        control.MapPost("", async (string? zone) => await nodes.AddAsync(zone, CancellationToken.None) switch
+        control.MapPost("", async (string? zone) =>
         {
-            ({ } node, _) => Results.Json(new NodeReport(node, null).ToResponse(), statusCode: StatusCodes.Status202Accepted),
-            var (_, rejection) => ToProblem(rejection!),
+            var added = await nodes.AddAsync(zone, CancellationToken.None);
+            return Results.Json(new NodeReport(added, null).ToResponse(), statusCode: StatusCodes.Status202Accepted);
         }).DisableAntiforgery().AcceptOnly("zone");
         control.MapDelete("/{id}", async (string id, bool? force) =>
-            await nodes.LeaveAsync(id, force ?? false, CancellationToken.None) is { } rejection
-                ? ToProblem(rejection)
-                : Results.StatusCode(StatusCodes.Status202Accepted)).DisableAntiforgery().AcceptOnly("force");
+        {
+            await nodes.LeaveAsync(id, force ?? false, CancellationToken.None);
+            return Results.StatusCode(StatusCodes.Status202Accepted);
+        }).DisableAntiforgery().AcceptOnly("force");
     }
 
     /// <summary>Rejects every other query parameter, because a change must not run without an option that its caller has sent.</summary>
@@ -58,6 +60,11 @@ internal static class ControlEndpoints
         {
             return await next(invocation);
         }
+        catch (DaprDynamoException rejection)
+        {
+            var status = rejection is UnknownNodeException ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict;
+            return Results.Problem(rejection.Message, statusCode: status);
+        }
 #pragma warning disable CA1031 // The caller gets a 500 and the console gets the details. The nodes keep running.
         catch (Exception failure) when (!invocation.HttpContext.RequestAborted.IsCancellationRequested)
         {
@@ -66,6 +73,4 @@ internal static class ControlEndpoints
         }
 #pragma warning restore CA1031
     }
-
-    private static IResult ToProblem(Rejection rejection) => Results.Problem(rejection.Message, statusCode: rejection.Status);
 }

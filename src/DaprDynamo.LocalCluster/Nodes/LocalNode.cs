@@ -63,14 +63,9 @@ internal sealed class LocalNode : IAsyncDisposable
             var node = await InProcessNode.StartAsync(Describe(options, entry, seeds), cancellationToken);
             return new LocalNode(entry, address, folder, node) { HasStartedEmpty = isEmpty };
         }
-        catch (Exception failure)
+        catch (Exception failure) when ((NodeStartupFailure.Recognize(failure) ?? StartupFailure.From(failure, [address])) is { } described)
         {
-            if ((NodeStartupFailure.Recognize(failure) ?? StartupFailure.From(failure, [address])) is { } described)
-            {
-                throw new StartupFailureException(described.Message, described.ExitCode, failure);
-            }
-
-            throw;
+            throw new StartupFailureException(described.Message, described.ExitCode, failure);
         }
     }
 
@@ -88,19 +83,9 @@ internal sealed class LocalNode : IAsyncDisposable
     }
 
     /// <summary>Asks the node to leave the cluster.</summary>
-    /// <returns>The rejection; null if the node has started to leave.</returns>
-    internal async Task<Rejection?> LeaveAsync(bool isForced, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await _admin.LeaveAsync(_nodeAddress, isForced, cancellationToken);
-            return null;
-        }
-        catch (DaprDynamoException rejection)
-        {
-            return Rejection.Conflict(rejection.Message);
-        }
-    }
+    /// <exception cref="DaprDynamoException">The node has rejected the request, or does not respond.</exception>
+    internal Task LeaveAsync(bool isForced, CancellationToken cancellationToken) =>
+        _admin.LeaveAsync(_nodeAddress, isForced, cancellationToken);
 
     /// <summary>Stops the node and keeps its data.</summary>
     public async ValueTask DisposeAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Tool.Control;
@@ -47,57 +48,42 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a port in use.</exception>
     internal async Task StartAsync(StartProgress progress, Action<string> show, CancellationToken cancellationToken)
     {
-        await _changeLock.WaitAsync(cancellationToken);
-        try
+        using var turn = await WaitForTurnAsync(cancellationToken);
+        var folder = ClusterFolder.Open(options);
+        _folder = folder;
+        var first = folder.Nodes[0];
+
+        // Choose the seed nodes. In a new cluster, the first node is the only seed, and bootstraps the cluster. In an existing cluster,
+        // every node is a seed, because the ports may have changed since the last run. The first node is then started last, so that it
+        // finds the others instead of bootstrapping a second cluster if it has lost its data.
+        var seeds = folder.IsNew ? [first] : folder.Nodes;
+        var others = folder.Nodes.Skip(1);
+        foreach (var entry in folder.IsNew ? [first, .. others] : others.Append(first))
         {
-            var folder = ClusterFolder.Open(options);
-            _folder = folder;
-            var first = folder.Nodes[0];
-
-            // Choose the seed nodes. In a new cluster, the first node is the only seed, and bootstraps the cluster. In an existing cluster,
-            // every node is a seed, because the ports may have changed since the last run. The first node is then started last, so that it
-            // finds the others instead of bootstrapping a second cluster if it has lost its data.
-            var seeds = folder.IsNew ? [first] : folder.Nodes;
-            var others = folder.Nodes.Skip(1);
-            foreach (var entry in folder.IsNew ? [first, .. others] : others.Append(first))
+            if (progress.TryClaimProgressReport())
             {
-                if (progress.TryClaimProgressReport())
-                {
-                    show($"{_running.Count} of {folder.Nodes.Count} nodes have started.");
-                }
-
-                _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
+                show($"{_running.Count} of {folder.Nodes.Count} nodes have started.");
             }
 
-            _running = [.. _running.OrderBy(node => folder.Nodes.Index().First(known => known.Item == node.Entry).Index)];
-            await WhenReadyAsync(progress, show, cancellationToken);
-            _readyAt = TimeProvider.System.GetTimestamp();
-            _isReady = true;
+            _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
         }
-        finally
-        {
-            _changeLock.Release();
-        }
+
+        _running = [.. _running.OrderBy(node => folder.Nodes.Index().First(known => known.Item == node.Entry).Index)];
+        await WhenReadyAsync(progress, show, cancellationToken);
+        _readyAt = TimeProvider.System.GetTimestamp();
+        _isReady = true;
     }
 
     /// <summary>Starts an additional node, which then joins automatically.</summary>
-    /// <returns>The new node, or the reason why it could not be started.</returns>
-    internal async Task<(LocalNode? Node, Rejection? Refusal)> AddAsync(string? zone, CancellationToken cancellationToken)
+    /// <exception cref="DaprDynamoException">The node could not be started.</exception>
+    internal async Task<LocalNode> AddAsync(string? zone, CancellationToken cancellationToken)
     {
-        if (!_isReady)
-        {
-            return (null, StillStartingRejection);
-        }
-
-        await _changeLock.WaitAsync(cancellationToken);
+        using var turn = await BeginChangeAsync(cancellationToken);
+        var before = _folder!.Nodes;
+        var number = NextFreeNodeNumber
+            ?? throw new DaprDynamoException($"A local cluster can have at most {LocalControl.MaxNodes} nodes.");
         try
         {
-            var before = _folder!.Nodes;
-            if (NextFreeNodeNumber is not { } number)
-            {
-                return (null, Rejection.Conflict($"A local cluster can have at most {LocalControl.MaxNodes} nodes."));
-            }
-
             // Persist the new node's entry before starting the node, so that a crash cannot leave a member that is missing from the saved
             // node list.
             var entry = new NodeEntry(number, zone);
@@ -106,7 +92,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             {
                 var node = await LocalNode.StartAsync(options, entry, before, cancellationToken);
                 _running = _running.Add(node);
-                return (node, null);
+                return node;
             }
             catch
             {
@@ -116,90 +102,72 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
         }
         catch (Exception failure) when (failure is StartupFailureException or IOException or UnauthorizedAccessException)
         {
-            return (null, Rejection.Conflict(failure.Message));
-        }
-        finally
-        {
-            _changeLock.Release();
+            throw new DaprDynamoException(failure.Message);
         }
     }
 
     /// <summary>Asks a node to leave the cluster. <see cref="DepartedNodeMonitor"/> stops it once it has left.</summary>
-    /// <returns>The rejection; null if the node has started to leave.</returns>
-    internal Task<Rejection?> LeaveAsync(string id, bool isForced, CancellationToken cancellationToken) => ChangeAsync(
-        async () =>
+    /// <exception cref="DaprDynamoException">The node cannot leave.</exception>
+    internal async Task LeaveAsync(string id, bool isForced, CancellationToken cancellationToken)
+    {
+        using var turn = await BeginChangeAsync(cancellationToken);
+        var leaver = _running.Find(node => node.Id == id)
+            ?? throw new UnknownNodeException($"Unknown node {id}. Running: {string.Join(", ", _running.Select(node => node.Id))}.");
+        var reports = await ReadNodeReportsAsync(cancellationToken);
+        if (reports.All(report => report.Node == leaver || report.IsLeaveRequested))
         {
-            if (_running.Find(node => node.Id == id) is not { } leaver)
-            {
-                return Rejection.NotFound($"Unknown node {id}. Running: {string.Join(", ", _running.Select(node => node.Id))}.");
-            }
+            throw new DaprDynamoException("The last node cannot leave.");
+        }
 
-            var reports = await ReadNodeReportsAsync(cancellationToken);
-            if (reports.All(report => report.Node == leaver || report.IsLeaveRequested))
-            {
-                return Rejection.Conflict("The last node cannot leave.");
-            }
-
-            // A removed node has no partitions to transfer, and is stopped anyway.
-            var isRemoved = reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed);
-            return isRemoved ? null : await leaver.LeaveAsync(isForced, cancellationToken);
-        },
-        cancellationToken);
+        // A removed node has no partitions to transfer, and is stopped anyway.
+        if (!reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed))
+        {
+            await leaver.LeaveAsync(isForced, cancellationToken);
+        }
+    }
 
     /// <summary>Stops a node without removing it from the ring, to simulate an outage. Fallback nodes take its writes.</summary>
-    /// <returns>The rejection; null if the node has stopped.</returns>
-    internal Task<Rejection?> StopAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
-        async () =>
+    /// <exception cref="DaprDynamoException">The node is not running, or is the last one.</exception>
+    internal async Task StopAsync(string id, CancellationToken cancellationToken)
+    {
+        using var turn = await BeginChangeAsync(cancellationToken);
+        var node = _running.Find(node => node.Id == id) ?? throw new UnknownNodeException($"{id} is not running.");
+        if (_running.Count == 1)
         {
-            if (_running.Find(node => node.Id == id) is not { } node)
-            {
-                return Rejection.NotFound($"{id} is not running.");
-            }
+            throw new DaprDynamoException("The last node cannot be stopped.");
+        }
 
-            if (_running.Count == 1)
-            {
-                return Rejection.Conflict("The last node cannot be stopped.");
-            }
-
-            _running = _running.Remove(node);
-            _stopped = _stopped.Add(node.Entry);
-            await node.DisposeAsync();
-            return null;
-        },
-        cancellationToken);
+        _running = _running.Remove(node);
+        _stopped = _stopped.Add(node.Entry);
+        await node.DisposeAsync();
+    }
 
     /// <summary>Restarts a stopped node with its existing data folder.</summary>
-    /// <returns>The rejection; null if the node is running.</returns>
-    internal Task<Rejection?> RestartAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
-        async () =>
+    /// <exception cref="DaprDynamoException">The node is not stopped, or could not be started.</exception>
+    internal async Task RestartAsync(string id, CancellationToken cancellationToken)
+    {
+        using var turn = await BeginChangeAsync(cancellationToken);
+        var entry = _stopped.Find(stopped => stopped.Id == id) ?? throw new UnknownNodeException($"There is no stopped node named {id}.");
+        try
         {
-            try
-            {
-                if (_stopped.Find(stopped => stopped.Id == id) is not { } entry)
-                {
-                    return Rejection.NotFound($"There is no stopped node named {id}.");
-                }
-
-                // List the restarted node last among its seeds. Only the first seed may bootstrap a cluster, so this node cannot create a
-                // second one.
-                var seeds = _folder!.Nodes.Where(known => known != entry).Append(entry);
-                _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
-                _stopped = _stopped.Remove(entry);
-                return null;
-            }
-            catch (StartupFailureException failure)
-            {
-                return Rejection.Conflict(failure.Message);
-            }
-        },
-        cancellationToken);
+            // List the restarted node last among its seeds. Only the first seed may bootstrap a cluster, so this node cannot create a
+            // second one.
+            var seeds = _folder!.Nodes.Where(known => known != entry).Append(entry);
+            _running = _running.Add(await LocalNode.StartAsync(options, entry, seeds, cancellationToken));
+            _stopped = _stopped.Remove(entry);
+        }
+        catch (StartupFailureException failure)
+        {
+            throw new DaprDynamoException(failure.Message);
+        }
+    }
 
     /// <summary>Stops a node that is no longer a member, removes it from the persisted list, and deletes its data.</summary>
     /// <exception cref="IOException">A file or folder cannot be written or deleted.</exception>
     /// <exception cref="UnauthorizedAccessException">The process may not write or delete a file or folder.</exception>
     internal async Task DeleteAsync(LocalNode node, CancellationToken cancellationToken)
     {
-        await _changeLock.WaitAsync(cancellationToken);
+        using var turn = await WaitForTurnAsync(cancellationToken);
         try
         {
             await node.DisposeAsync();
@@ -214,7 +182,6 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             // Remove the node from the running nodes only now, because the 'leave' command returns as soon as the node is no longer listed,
             // and its data must be deleted by then.
             _running = _running.Remove(node);
-            _changeLock.Release();
         }
     }
 
@@ -227,25 +194,18 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
     /// <exception cref="UnauthorizedAccessException">The process may not write or move a file or folder.</exception>
     internal async Task<string?> ForgetRemovedAsync(NodeEntry entry, CancellationToken cancellationToken)
     {
-        await _changeLock.WaitAsync(cancellationToken);
-        try
+        using var turn = await WaitForTurnAsync(cancellationToken);
+        _stopped = _stopped.Remove(entry);
+        if (_running.Find(running => running.Entry == entry) is { } node)
         {
-            _stopped = _stopped.Remove(entry);
-            if (_running.Find(running => running.Entry == entry) is { } node)
-            {
-                _running = _running.Remove(node);
-                await node.DisposeAsync();
-            }
+            _running = _running.Remove(node);
+            await node.DisposeAsync();
+        }
 
-            // Move the data first. If that fails, the number stays taken, so that no new node starts with the removed one's data.
-            var keptIn = options.FolderOf(entry.Number) is { } folder && Directory.Exists(folder) ? MoveAside(folder) : null;
-            _folder!.Write([.. _folder.Nodes.Where(known => known.Number != entry.Number)]);
-            return keptIn;
-        }
-        finally
-        {
-            _changeLock.Release();
-        }
+        // Move the data first. If that fails, the number stays taken, so that no new node starts with the removed one's data.
+        var keptIn = options.FolderOf(entry.Number) is { } folder && Directory.Exists(folder) ? MoveAside(folder) : null;
+        _folder!.Write([.. _folder.Nodes.Where(known => known.Number != entry.Number)]);
+        return keptIn;
     }
 
     /// <summary>Reads the member list from every running node, and records which nodes have been members.</summary>
@@ -321,24 +281,20 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
         report is { State: LocalNodeStates.Leaving or LocalNodeStates.Removed }
             or { State: LocalNodeStates.Left, Node.HasBeenMemberSinceStart: true };
 
-    private static Rejection StillStartingRejection => Rejection.Conflict("The cluster is still starting. Try again when it is ready.");
+    /// <summary>Lets one change run at a time, and none before the cluster has started.</summary>
+    private Task<Turn> BeginChangeAsync(CancellationToken cancellationToken) => _isReady
+        ? WaitForTurnAsync(cancellationToken)
+        : throw new DaprDynamoException("The cluster is still starting. Try again when it is ready.");
 
-    /// <summary>Runs one change at a time, and none before the cluster has started.</summary>
-    private async Task<Rejection?> ChangeAsync(Func<Task<Rejection?>> change, CancellationToken cancellationToken)
+    private async Task<Turn> WaitForTurnAsync(CancellationToken cancellationToken)
     {
-        if (!_isReady)
-        {
-            return StillStartingRejection;
-        }
-
         await _changeLock.WaitAsync(cancellationToken);
-        try
-        {
-            return await change();
-        }
-        finally
-        {
-            _changeLock.Release();
-        }
+        return new(_changeLock);
+    }
+
+    /// <summary>Holds the lock for changes until it is disposed.</summary>
+    private readonly struct Turn(SemaphoreSlim changeLock) : IDisposable
+    {
+        public void Dispose() => changeLock.Release();
     }
 }

@@ -1,4 +1,3 @@
-using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.Portal.Nodes;
@@ -25,24 +24,10 @@ internal sealed class NodeStarter(LocalNodeManager nodes, LocalClusterOptions op
 
     public bool LosesDataOnStop => options.DataDirectory is null;
 
-    public async Task<string> StartAsync(string? zone, CancellationToken cancellationToken)
-    {
-        var (node, rejection) = await nodes.AddAsync(zone, cancellationToken);
-        ThrowIfRejected(rejection);
-        return node!.Id;
-    }
+    public async Task<string> StartAsync(string? zone, CancellationToken cancellationToken) =>
+        (await nodes.AddAsync(zone, cancellationToken)).Id;
 
-    public async Task StopAsync(string nodeId, CancellationToken cancellationToken) =>
-        ThrowIfRejected(await nodes.StopAsync(nodeId, cancellationToken));
+    public Task StopAsync(string nodeId, CancellationToken cancellationToken) => nodes.StopAsync(nodeId, cancellationToken);
 
-    public async Task RestartAsync(string nodeId, CancellationToken cancellationToken) =>
-        ThrowIfRejected(await nodes.RestartAsync(nodeId, cancellationToken));
-
-    private static void ThrowIfRejected(Rejection? rejection)
-    {
-        if (rejection is not null)
-        {
-            throw new DaprDynamoException(rejection.Message);
-        }
-    }
+    public Task RestartAsync(string nodeId, CancellationToken cancellationToken) => nodes.RestartAsync(nodeId, cancellationToken);
 }

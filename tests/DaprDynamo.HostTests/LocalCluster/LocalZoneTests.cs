@@ -19,13 +19,12 @@ public sealed class LocalZoneTests
         var plan = await http.GetFromJsonAsync<PlanResponse>("/admin/plan?join=node-2&zone=b");
         Assert.Null(plan!.ZonesAfter!.Warning);
 
-        var (added, rejection) = await nodes.AddAsync("b", CancellationToken.None);
+        var added = await nodes.AddAsync("b", CancellationToken.None);
 
-        Assert.Null(rejection);
         await Poll.UntilAsync(
             async () => (await nodes.ReadNodeReportsAsync(CancellationToken.None)).All(report => report.IsReady),
             () => "node-2 does not join.");
-        var members = await added!.ReadMembersAsync(CancellationToken.None);
+        var members = await added.ReadMembersAsync(CancellationToken.None);
         Assert.Equal([NodeDefaults.Zone, "b"], members!.Members.Select(member => member.Zone));
         Assert.Null(members.Zones!.Warning);
     }

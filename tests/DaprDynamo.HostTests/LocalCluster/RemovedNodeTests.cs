@@ -33,12 +33,12 @@ public sealed class RemovedNodeTests : IDisposable
             await RemoveAsync(nodes, "node-4");
 
             // The next node has the removed one's ID, and sees that removal until it joins.
-            Assert.Equal("node-4", (await nodes.AddAsync(zone: null, CancellationToken.None)).Node!.Id);
+            Assert.Equal("node-4", (await nodes.AddAsync(zone: null, CancellationToken.None)).Id);
             await Poll.UntilAsync(
                 async () => (await nodes.ReadNodeReportsAsync(CancellationToken.None)).Count(report => report.IsReady) == 4,
                 () => "node-4 does not join again.");
 
-            Assert.Null(await nodes.StopAsync("node-3", CancellationToken.None));
+            await nodes.StopAsync("node-3", CancellationToken.None);
             await RemoveAsync(nodes, "node-3");
             Assert.Empty(nodes.Stopped);
         });
