@@ -42,7 +42,7 @@ internal static class ClusterRunner
         {
             // The user pressed Ctrl-C during startup, which is a normal exit.
         }
-        catch (StartupFailureException failure)
+        catch (Exception exception) when (StartupFailure.From(exception, [options.PortalAddress]) is { } failure)
         {
             await Console.Error.WriteLineAsync(failure.Message);
             return failure.ExitCode;

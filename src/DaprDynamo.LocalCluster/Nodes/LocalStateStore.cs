@@ -23,37 +23,26 @@ internal sealed class LocalStateStore : IAsyncDisposable
 
     /// <summary>Creates the socket and starts to serve it.</summary>
     /// <param name="isEphemeral">Whether the cluster keeps no data. The components' settings are then deleted at exit too.</param>
-    /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a socket in use.</exception>
     internal static async Task<LocalStateStore> StartAsync(bool isEphemeral, CancellationToken cancellationToken)
     {
-        WebApplication? host = null;
+        var host = StateStoreHost.Build(
+            [],
+            defaults =>
+            {
+                defaults.MinimumLogLevel = LogEventLevel.Warning;
+
+                // The portal's host collects the telemetry of the whole process.
+                defaults.CollectsTelemetry = false;
+            },
+            services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
         try
         {
-            host = StateStoreHost.Build(
-                [],
-                defaults =>
-                {
-                    defaults.MinimumLogLevel = LogEventLevel.Warning;
-
-                    // The portal's host collects the telemetry of the whole process.
-                    defaults.CollectsTelemetry = false;
-                },
-                services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
             await host.StartAsync(cancellationToken);
             return new(host, isEphemeral);
         }
-        catch (Exception failure)
+        catch
         {
-            if (host is not null)
-            {
-                await host.DisposeAsync();
-            }
-
-            if (StartupFailure.From(failure) is { } described)
-            {
-                throw new StartupFailureException(described.Message, described.ExitCode, failure);
-            }
-
+            await host.DisposeAsync();
             throw;
         }
     }

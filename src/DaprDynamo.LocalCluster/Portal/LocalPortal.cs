@@ -32,7 +32,6 @@ internal sealed class LocalPortal : IAsyncDisposable
     }
 
     /// <summary>Starts the portal. It displays each node as soon as that node is running.</summary>
-    /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a port in use.</exception>
     internal static async Task<LocalPortal> StartAsync(
         LocalClusterOptions options, LocalNodeManager nodes, CancellationToken cancellationToken)
     {
@@ -56,7 +55,7 @@ internal sealed class LocalPortal : IAsyncDisposable
             await portal._host.StartAsync(cancellationToken);
             return portal;
         }
-        catch (Exception failure)
+        catch
         {
             if (portal is not null)
             {
@@ -65,11 +64,6 @@ internal sealed class LocalPortal : IAsyncDisposable
             else
             {
                 temporary?.Delete(recursive: true);
-            }
-
-            if (StartupFailure.From(failure, [options.PortalAddress]) is { } described)
-            {
-                throw new StartupFailureException(described.Message, described.ExitCode, failure);
             }
 
             throw;
