@@ -40,9 +40,10 @@ internal sealed class StateStoreService(ComponentRegistry components, WriteSettl
     public override Task<GetResponse> Get(GetRequest request, ServerCallContext context)
     {
         var (client, outbox, _) = components.Of(context);
+        request.Key = outbox.KeyFor(request.Key);
         return PackableKey.Parse(request.Key)?.Slot switch
         {
-            null => StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken),
+            null => StateReader.GetAsync(client, request, context.CancellationToken),
             var slot when slot == Slot.Metadata => WorkflowGets.GetMetadataAsync(client, recent, request.Key, context.CancellationToken),
             _ => WorkflowGets.GetEntryAsync(client, request.Key, context.CancellationToken),
         };
@@ -58,8 +59,8 @@ internal sealed class StateStoreService(ComponentRegistry components, WriteSettl
 
     public override Task<Empty> Delete(DeleteRequest request, ServerCallContext context)
     {
-        var moved = components.Of(context).Outbox.Move(request);
-        return WriteAsync(moved, () => [StateWrite.From(moved)], context);
+        request.Key = components.Of(context).Outbox.KeyFor(request.Key);
+        return WriteAsync(request, () => [StateWrite.From(request)], context);
     }
 
     // All items are validated before the first is written, so an invalid request changes nothing.

@@ -114,26 +114,20 @@ public sealed class WorkflowRescheduler(IDaprDynamoClient client)
     {
         foreach (var step in steps)
         {
-            var isErased = await TryEraseAsync(summary, step, stop);
-            if (!isErased)
+            var name = WorkflowKey.HistoryName(step.FirstEvent);
+            if (await _reader.ReadInExecutionAsync(summary, [name], maxTextLength: 0, stop) is not [{ ETag: { } etag }])
+            {
+                return false;
+            }
+
+            var filler = StateValue.Encode(FillerOf(step));
+            var write = await client.TryReplaceAsync(summary.Id.KeyPrefix + name, filler, etag, cancellationToken: stop);
+            if (!write.Replaced)
             {
                 return false;
             }
         }
 
         return true;
-    }
-
-    private async Task<bool> TryEraseAsync(WorkflowSummary summary, WorkflowStep step, CancellationToken cancellationToken)
-    {
-        var name = WorkflowKey.HistoryName(step.FirstEvent);
-        if (await _reader.ReadInExecutionAsync(summary, [name], maxTextLength: 0, cancellationToken) is not [{ ETag: { } etag }])
-        {
-            return false;
-        }
-
-        var filler = StateValue.Encode(FillerOf(step));
-        var write = await client.TryReplaceAsync(summary.Id.KeyPrefix + name, filler, etag, cancellationToken: cancellationToken);
-        return write.Replaced;
     }
 }

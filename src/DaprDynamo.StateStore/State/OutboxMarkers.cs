@@ -25,17 +25,5 @@ internal readonly struct OutboxMarkers(string prefix)
         return request;
     }
 
-    internal GetRequest Move(GetRequest request)
-    {
-        request.Key = KeyFor(request.Key);
-        return request;
-    }
-
-    internal DeleteRequest Move(DeleteRequest request)
-    {
-        request.Key = KeyFor(request.Key);
-        return request;
-    }
-
-    private string KeyFor(string key) => prefix.Length > 0 && IsMarker(key) ? prefix + key : key;
+    internal string KeyFor(string key) => prefix.Length > 0 && IsMarker(key) ? prefix + key : key;
 }
