@@ -33,7 +33,7 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
         catch (Exception failure) when (StorageFailure.Is(failure))
         {
-            throw CannotWrite(name?.ToString() ?? "", failure);
+            throw new ArchiveException($"Cannot write '{store.LocationOf(name?.ToString() ?? "")}'. {StorageFailure.Explain(failure)}");
         }
         finally
         {
@@ -43,39 +43,21 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
 
     /// <summary>Writes an increment, and reads it back.</summary>
     /// <exception cref="ArchiveException">The increment could not be written or verified.</exception>
-    internal async Task<BackupInfo> AddIncrementAsync(
-        IncrementName name, BackupOrigin origin, IEnumerable<Entry> changes, CancellationToken cancellationToken)
-    {
-        try
+    internal Task<BackupInfo> AddIncrementAsync(
+        IncrementName name, BackupOrigin origin, IEnumerable<Entry> changes, CancellationToken cancellationToken) =>
+        StoreCalls.RequireAsync($"Cannot write '{store.LocationOf(name.ToString())}'", async () =>
         {
             await using var file = await store.CreateAsync(name.ToString(), cancellationToken);
             var increment = await BackupFileWriter.WriteAllAsync(file.Stream, origin, changes, cancellationToken);
             await file.CommitAsync();
             await VerifyAsync(name.ToString(), increment, cancellationToken);
             return increment;
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            throw CannotWrite(name.ToString(), failure);
-        }
-    }
+        });
 
     /// <summary>Lists the files whose names have a prefix.</summary>
     /// <exception cref="ArchiveException">The store could not be listed.</exception>
-    internal async Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await store.ListAsync(prefix, cancellationToken);
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            throw new ArchiveException($"Cannot read '{store.LocationOf("")}'. {StorageFailure.Explain(failure)}");
-        }
-    }
-
-    private ArchiveException CannotWrite(string name, Exception failure) =>
-        new($"Cannot write '{store.LocationOf(name)}'. {StorageFailure.Explain(failure)}");
+    internal Task<List<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        StoreCalls.RequireAsync($"Cannot read '{store.LocationOf("")}'", () => store.ListAsync(prefix, cancellationToken));
 
     /// <summary>Starts the summary before the backup appears. While it is unfinished, a concurrent job does not prune the backup.</summary>
     private async Task CommitAsync(IPendingFile file, BackupSummary summary, BackupInfo backup, CancellationToken cancellationToken)
@@ -101,19 +83,8 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
     }
 
-    private async Task TryForSummaryAsync(BackupSummary summary, Func<Task> step)
-    {
-        try
-        {
-            await step();
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            await report(
-                $"Warning: '{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size. "
-                + StorageFailure.Explain(failure));
-        }
-    }
+    private Task<bool> TryForSummaryAsync(BackupSummary summary, Func<Task> step) => StoreCalls.TryAsync(
+        $"'{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size", report, step);
 
     private async Task VerifyAsync(string name, BackupInfo backup, CancellationToken cancellationToken)
     {

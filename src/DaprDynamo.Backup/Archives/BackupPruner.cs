@@ -1,4 +1,3 @@
-using DaprDynamo.Backup.Files;
 using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Backup.Archives;
@@ -33,7 +32,8 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     /// <exception cref="ArchiveException">The store could not be listed.</exception>
     internal async Task<IReadOnlyList<string>> PruneAsync(BackupSummary added, int keep, CancellationToken cancellationToken)
     {
-        var files = await ListAsync(added.Name, cancellationToken);
+        var files = await StoreCalls.RequireAsync(
+            $"The backup is in '{LocationOf(added.Name)}', but pruning failed", () => store.ListAsync(prefix: "", cancellationToken));
         var all = StoredBackup.FindAll(files);
         var unfinished = await ListUnfinishedAsync(added.Name, cancellationToken);
         var abandoned = unfinished.FindAll(each => IsAbandoned(each.File, each.Backup));
@@ -77,8 +77,9 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
 
         foreach (var (file, _) in abandoned)
         {
-            await TryAsync(
+            await StoreCalls.TryAsync(
                 $"the unfinished '{store.LocationOf(file.Name)}' could not be deleted",
+                report,
                 () => store.DeleteUnfinishedAsync(file, cancellationToken));
         }
 
@@ -92,25 +93,13 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
 
     private string LocationOf(BackupName name) => store.LocationOf(name.ToString());
 
-    private async Task<List<StoredFile>> ListAsync(BackupName added, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await store.ListAsync(prefix: "", cancellationToken);
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            throw new ArchiveException($"The backup is in '{LocationOf(added)}', but pruning failed. {StorageFailure.Explain(failure)}");
-        }
-    }
-
     /// <summary>Lists the unfinished backups, summaries and increments that precede the new backup.</summary>
     private async Task<List<(UnfinishedFile File, BackupName Backup)>> ListUnfinishedAsync(
         BackupName added, CancellationToken cancellationToken)
     {
         List<UnfinishedFile> unfinished = [];
-        await TryAsync(
-            "unfinished backups could not be listed", async () => unfinished = await store.ListUnfinishedAsync(cancellationToken));
+        await StoreCalls.TryAsync(
+            "unfinished backups could not be listed", report, async () => unfinished = await store.ListUnfinishedAsync(cancellationToken));
         return
         [
             .. from file in unfinished
@@ -159,20 +148,5 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     }
 
     private Task<bool> TryDeleteAsync(string name, CancellationToken cancellationToken) =>
-        TryAsync($"'{store.LocationOf(name)}' could not be deleted", () => store.DeleteAsync(name, cancellationToken));
-
-    /// <summary>Turns a failure into a warning, because the new backup is good, and one locked file must not hold up the others.</summary>
-    private async Task<bool> TryAsync(string failureClause, Func<Task> step)
-    {
-        try
-        {
-            await step();
-            return true;
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            await report($"Warning: {failureClause}. {StorageFailure.Explain(failure)}");
-            return false;
-        }
-    }
+        StoreCalls.TryAsync($"'{store.LocationOf(name)}' could not be deleted", report, () => store.DeleteAsync(name, cancellationToken));
 }
