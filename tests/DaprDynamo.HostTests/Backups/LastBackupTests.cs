@@ -49,7 +49,8 @@ public sealed class LastBackupTests
     public async Task Backup_of_two_hours_ago_is_old_only_if_its_follower_is_an_hour_late(int intervalMinutes, bool isOld)
     {
         await using var cluster = await TestCluster.StartAsync(1);
-        await using var clients = new ClusterClients(cluster[1].Address, null, null);
+        await using var clients = await ClusterClients.ConnectAsync(
+            new([cluster[1].Address], ApiToken: null, ClusterToken: null), ClusterApi.Admin, timeoutMs: null, default);
         var members = await clients.Admin.ReadMembersAsync(clients.Node);
         var reporter = clients.Backups with { Interval = TimeSpan.FromMinutes(intervalMinutes) };
 
