@@ -1,6 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Access;
-using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -8,10 +7,8 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <param name="Items">The operations.</param>
 /// <param name="IsAtomic">Whether they form a transaction.</param>
 /// <param name="Defaults">The options in the query and the headers.</param>
-/// <param name="IdempotencyKey">The header; empty if it was not sent.</param>
 /// <param name="Rights">The caller's rights, against which each operation is checked.</param>
-internal sealed record BatchRequest(
-    IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, StringValues IdempotencyKey, KeyRights Rights)
+internal sealed record BatchRequest(IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, KeyRights Rights)
 {
     /// <summary>Fills in the options that an operation takes, but does not set, from <see cref="Defaults"/>.</summary>
     internal OperationOptions OptionsOf(BatchItem item)

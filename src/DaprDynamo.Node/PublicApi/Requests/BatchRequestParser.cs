@@ -22,7 +22,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             return (null, misplaced);
         }
 
-        if (!QueryOptions.TryRead(context.Request, KeyEndpoint.Batch, out var defaults, out var invalid))
+        if (!RequestOptions.TryRead(context.Request, KeyEndpoint.Batch, out var defaults, out var invalid))
         {
             return (null, invalid);
         }
@@ -32,28 +32,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             return (null, Problem.BadTimeToLive);
         }
 
-        var idempotencyKey = context.Request.Headers[KeyApi.IdempotencyKeyHeader];
-        if (!IdempotencyKey.IsValid(idempotencyKey))
+        if (!IdempotencyKey.IsValid(defaults.IdempotencyKey))
         {
             return (null, Problem.BadIdempotencyKey);
         }
 
-        if (NotAfterHeader.Read(context.Request) is not { } notAfterMs)
-        {
-            return (null, Problem.BadNotAfter);
-        }
-
-        if (MaxWaitHeader.Read(context.Request) is not { } maxWaitMs)
-        {
-            return (null, Problem.BadMaxWait);
-        }
-
-        defaults = defaults with
-        {
-            NotAfterMs = notAfterMs,
-            MaxWaitMs = maxWaitMs,
-            HasExtendedLimits = RequestLimits.AreExtended(context.Request),
-        };
         try
         {
             var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
@@ -63,7 +46,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
-            return (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
+            return (new(items, isAtomic, defaults, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -117,7 +100,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
         var options = request.OptionsOf(item);
         var hasOwnKey = options.IdempotencyKey.Count > 0;
-        options = hasOwnKey ? options : options with { IdempotencyKey = request.IdempotencyKey, IsIdempotencyKeyBatchWide = true };
+        options = hasOwnKey ? options : options with { IdempotencyKey = request.Defaults.IdempotencyKey, IsIdempotencyKeyBatchWide = true };
         if (item.Problem is { } problem
             || !OperationRules.TryCreateOperation(item.Method, item.Key!, options, out var operation, out problem))
         {

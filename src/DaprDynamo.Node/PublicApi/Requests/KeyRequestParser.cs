@@ -33,7 +33,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             ? await OptionValidator.CheckRequestThatTakesNoBodyAsync(request, endpoint, bodies)
             : OptionValidator.CheckQueryAndHeaders(request, endpoint);
         if (problem is not null
-            || !TryReadOptions(request, endpoint, out var options, out problem)
+            || !RequestOptions.TryRead(request, endpoint, out var options, out problem)
             || !OperationRules.TryCreateOperation(request.Method, key, options, out var operation, out problem))
         {
             return (null, problem);
@@ -164,43 +164,4 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         _ when HttpMethods.IsDelete(method) => KeyEndpoint.Delete,
         _ => KeyEndpoint.Get,
     };
-
-    /// <summary>Parses the options in the query string and the headers.</summary>
-    private static bool TryReadOptions(
-        HttpRequest request, KeyEndpoint endpoint, out OperationOptions options, [NotNullWhen(false)] out Problem? problem)
-    {
-        if (!QueryOptions.TryRead(request, endpoint, out options, out problem))
-        {
-            return false;
-        }
-
-        if (!Preconditions.TryRead(request.Headers.IfMatch, request.Headers.IfNoneMatch, out var conditions))
-        {
-            problem = Problem.BadCondition;
-            return false;
-        }
-
-        if (NotAfterHeader.Read(request) is not { } notAfterMs)
-        {
-            problem = Problem.BadNotAfter;
-            return false;
-        }
-
-        if (MaxWaitHeader.Read(request) is not { } maxWaitMs)
-        {
-            problem = Problem.BadMaxWait;
-            return false;
-        }
-
-        var idempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader];
-        options = options with
-        {
-            Conditions = conditions,
-            IdempotencyKey = idempotencyKey,
-            NotAfterMs = notAfterMs,
-            MaxWaitMs = maxWaitMs,
-            HasExtendedLimits = RequestLimits.AreExtended(request),
-        };
-        return true;
-    }
 }

@@ -65,17 +65,12 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
         }
 
-        if (!QueryOptions.TryRead(request, endpoint, out var options, out var problem))
+        if (!RequestOptions.TryRead(request, endpoint, out var options, out var problem))
         {
             return (null, problem);
         }
 
-        if (NotAfterHeader.Read(request) is not { } notAfterMs)
-        {
-            return (null, Problem.BadNotAfter);
-        }
-
-        (var parsed, problem) = Parse(parameters, endpoint, new(options.Quorum, options.IsStrong) { NotAfterMs = notAfterMs });
+        (var parsed, problem) = Parse(parameters, endpoint, new(options.Quorum, options.IsStrong) { NotAfterMs = options.NotAfterMs });
         if (parsed is null)
         {
             return (null, problem);

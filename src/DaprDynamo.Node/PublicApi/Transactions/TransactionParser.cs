@@ -59,7 +59,7 @@ internal sealed class TransactionParser(OperationRules rules)
             return (null, PatchProblems.TooManyIncrements);
         }
 
-        if (request.IdempotencyKey is [{ } key])
+        if (request.Defaults.IdempotencyKey is [{ } key])
         {
             var ttls = request.Items.Select(item => IdempotencyKey.DescribeExpiry(request.OptionsOf(item)));
             transaction = transaction with
