@@ -3,7 +3,6 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -22,43 +21,30 @@ internal static class BackupRoundParser
     /// <returns>Either the request or the problem.</returns>
     internal static (BackupRoundRequest? Request, Problem? Problem) Parse(HttpRequest request)
     {
-        if (!ListRequest.TryReadParameters(request.QueryString.Value, out var parameters, out var repeated))
+        var query = new QueryReader(request.QueryString);
+        var prefix = query.ReadKey(KeyApi.PrefixParameter);
+        var upTo = query.ReadKey(KeyApi.UpToParameter);
+        var mayPause = query.ReadFlag(KeyApi.PauseParameter);
+        if (query.Problem is { } invalid)
         {
-            return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
-        }
-
-        var (parsed, problem) = Parse(parameters);
-
-        // Every round needs the right to pause, so that a caller without it learns that before it has listed all keys.
-        problem ??= request.HttpContext.GetRights().CheckPrefix(KeyRight.Write, parsed!.Prefix);
-        return problem is null ? (parsed! with { Client = PublicRequest.Of(request.HttpContext).Client?.Name }, null) : (null, problem);
-    }
-
-    private static (BackupRoundRequest? Request, Problem? Problem) Parse(Dictionary<string, string> parameters)
-    {
-        if (!ListRequest.TryReadKey(parameters, KeyApi.PrefixParameter, out var prefix))
-        {
-            return (null, ListRequest.BadKey(KeyApi.PrefixParameter));
-        }
-
-        if (!ListRequest.TryReadKey(parameters, KeyApi.UpToParameter, out var upTo))
-        {
-            return (null, ListRequest.BadKey(KeyApi.UpToParameter));
-        }
-
-        if (!ListRequest.TryReadFlag(parameters, KeyApi.PauseParameter, out var mayPause))
-        {
-            return (null, ListRequest.BadFlag(KeyApi.PauseParameter));
+            return (null, invalid);
         }
 
         BackupPosition? from = null;
-        if (parameters.GetValueOrDefault(KeyApi.FromParameter) is { } text && !BackupPosition.TryParse(text, out from))
+        if (query.Find(KeyApi.FromParameter) is { } text && !BackupPosition.TryParse(text, out from))
         {
             return (null, Problem.BadRequest("'from' must be the 'position' of an earlier response."));
         }
 
-        return (mayPause, upTo, from) is (true, not null, _) or (true, _, null) or (_, not null, null)
-            ? (null, Problem.BadRequest("'upTo' and 'pause' each need 'from', and exclude each other."))
-            : (new(prefix, from, KeyApi.MaxPageSizeBytes) { UpTo = upTo, MayPause = mayPause }, null);
+        if ((mayPause, upTo, from) is (true, not null, _) or (true, _, null) or (_, not null, null))
+        {
+            return (null, Problem.BadRequest("'upTo' and 'pause' each need 'from', and exclude each other."));
+        }
+
+        // Every round needs the right to pause, so that a caller without it learns that before it has listed all keys.
+        var rights = request.HttpContext.GetRights();
+        return rights.CheckPrefix(KeyRight.Write, prefix) is { } denial
+            ? (null, denial)
+            : (new(prefix, from, KeyApi.MaxPageSizeBytes) { UpTo = upTo, MayPause = mayPause, Client = rights.Client?.Name }, null);
     }
 }
