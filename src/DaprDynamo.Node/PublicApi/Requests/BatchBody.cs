@@ -12,17 +12,15 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 internal static class BatchBody
 {
     private const string OperationsPropertyName = "operations";
-
-    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 3 };
+    private const int MaxDepth = KeyApi.MaxValueDepth + 3;
 
     /// <summary>Parses a batch's body. It stops after one operation more than a transaction can contain.</summary>
     /// <exception cref="JsonException">The body as a whole is invalid. The message is meant for the client.</exception>
     internal static (IReadOnlyList<BatchItem> Items, bool IsAtomic) Parse(ReadOnlyMemory<byte> body) =>
-        BodyReader.Parse(body, ReaderOptions.MaxDepth, Read);
+        BodyReader.Parse(body, MaxDepth, Read);
 
-    private static (IReadOnlyList<BatchItem> Items, bool IsAtomic) Read(ReadOnlySpan<byte> utf8)
+    private static (IReadOnlyList<BatchItem> Items, bool IsAtomic) Read(ref Utf8JsonReader reader)
     {
-        var reader = new Utf8JsonReader(utf8, ReaderOptions);
         BodyReader.ReadStartObject(ref reader);
         List<BatchItem>? items = null;
         bool? isAtomic = null;
@@ -42,8 +40,6 @@ internal static class BatchBody
             }
         }
 
-        // Read past the closing brace, so that the reader throws if anything follows the object.
-        reader.Read();
         return items switch
         {
             null => throw new JsonException("Missing property 'operations'."),

@@ -39,7 +39,8 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
         try
         {
-            var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
+            var ifTooLarge = defaults.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.BatchTooLarge;
+            var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies, ifTooLarge);
             if (body is null)
             {
                 return (null, problem);
@@ -47,10 +48,6 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
             var (items, isAtomic) = BatchBody.Parse(body);
             return (new(items, isAtomic, defaults, context.GetRights()), null);
-        }
-        catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            return (null, defaults.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.BatchTooLarge);
         }
         catch (JsonException malformed)
         {

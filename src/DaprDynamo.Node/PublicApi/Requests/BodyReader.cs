@@ -16,24 +16,30 @@ internal static class BodyReader
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _valueBuffer;
 
+    internal delegate T ReadDocument<T>(ref Utf8JsonReader reader);
+
     /// <summary>Reads a body whose content type must be JSON.</summary>
     /// <returns>Either the body or the problem.</returns>
-    internal static ValueTask<(byte[]? Body, Problem? Problem)> ReadJsonAsync(HttpRequest request, RequestBodyReader bodies) =>
-        IsJson(request)
-            ? AwaitBodyOrProblemAsync(bodies.ReadAsync(request))
-            : new((null, Problem.WrongContentType));
+    internal static ValueTask<(byte[]? Body, Problem? Problem)> ReadJsonAsync(
+        HttpRequest request, RequestBodyReader bodies, Problem ifTooLarge) =>
+        IsJson(request) ? AwaitBodyOrProblemAsync(bodies.ReadAsync(request), ifTooLarge) : new((null, Problem.WrongContentType));
 
     /// <summary>
-    /// Waits until <see cref="RequestBodyReader"/> has read a request body. A broken body or an exhausted memory budget is converted to an
-    /// error response.
+    /// Waits until <see cref="RequestBodyReader"/> has read a request body. A broken or oversized body, or an exhausted memory budget, is
+    /// converted to an error response.
     /// </summary>
     /// <returns>Either the body or the problem.</returns>
-    internal static async ValueTask<(byte[]? Body, Problem? Problem)> AwaitBodyOrProblemAsync(ValueTask<byte[]?> reading)
+    internal static async ValueTask<(byte[]? Body, Problem? Problem)> AwaitBodyOrProblemAsync(
+        ValueTask<byte[]?> reading, Problem ifTooLarge)
     {
         try
         {
             var body = await reading;
             return (body, body is null ? Problem.Overloaded : null);
+        }
+        catch (BadHttpRequestException rejected) when (rejected.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return (null, ifTooLarge);
         }
         catch (IOException broken) when (broken is not BadHttpRequestException)
         {
@@ -43,27 +49,26 @@ internal static class BodyReader
         }
     }
 
-    /// <summary>Converts a body to UTF-8 and parses it with <paramref name="read"/>.</summary>
+    /// <summary>Converts a body to UTF-8, and passes a new reader of it to <paramref name="read"/>.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
-    internal static T Parse<T>(ReadOnlyMemory<byte> body, int maxDepth, Func<ReadOnlySpan<byte>, T> read)
+    internal static T Parse<T>(ReadOnlyMemory<byte> body, int maxDepth, ReadDocument<T> read)
     {
         var utf8 = JsonInput.ToUtf8(body).Span;
         try
         {
-            return read(utf8);
+            var reader = new Utf8JsonReader(utf8, new JsonReaderOptions { MaxDepth = maxDepth });
+            var document = read(ref reader);
+
+            // Read past the document, so that the reader throws if anything follows it.
+            reader.Read();
+            return document;
         }
-        catch (JsonException failure)
+        catch (JsonException failure) when (JsonInput.FindError(utf8, maxDepth) is { } syntaxError)
         {
-            throw WithSyntaxErrorDetails(failure, utf8, maxDepth);
+            // A syntax error anywhere in the body takes precedence, and its message states the cause and the position.
+            throw new JsonException(syntaxError, failure);
         }
     }
-
-    /// <summary>
-    /// If the body is not valid JSON, returns an exception that states the cause and position of the first syntax error. Otherwise returns
-    /// <paramref name="failure"/> unchanged.
-    /// </summary>
-    internal static JsonException WithSyntaxErrorDetails(JsonException failure, ReadOnlySpan<byte> utf8, int maxDepth) =>
-        JsonInput.FindError(utf8, maxDepth) is { } syntaxError ? new(syntaxError, failure) : failure;
 
     /// <summary>Advances a new reader to the body's opening brace.</summary>
     /// <exception cref="JsonException">The body is not a JSON object.</exception>

@@ -16,8 +16,15 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     /// <returns>Either the operation or the problem.</returns>
     internal async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ReadAsync(HttpContext context)
     {
-        var (parsed, problem) = await ParseAsync(context);
-        return parsed?.Authorize(context.GetRights()) is { } denial ? (null, denial) : (parsed, problem);
+        try
+        {
+            var (parsed, problem) = await ParseAsync(context);
+            return parsed?.Authorize(context.GetRights()) is { } denial ? (null, denial) : (parsed, problem);
+        }
+        catch (JsonException malformed)
+        {
+            return (null, Problem.BadJson(malformed));
+        }
     }
 
     private async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ParseAsync(HttpContext context)
@@ -63,34 +70,24 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return (null, PatchProblems.WrongContentType);
         }
 
-        try
+        var ifTooLarge = options.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.ValueTooLarge;
+        (var bytes, problem) = await (patchFormat is null
+            ? BodyReader.ReadJsonAsync(request, bodies, ifTooLarge)
+            : BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAsync(request), ifTooLarge));
+        if (bytes is null)
         {
-            (var bytes, problem) = await (patchFormat is null
-                ? BodyReader.ReadJsonAsync(request, bodies)
-                : BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAsync(request)));
-            if (bytes is null)
-            {
-                return (null, problem);
-            }
+            return (null, problem);
+        }
 
-            var body = (endpoint, patchFormat) switch
-            {
-                (_, { } format) => WriteBody.ParsePatch(bytes, format),
-                (KeyEndpoint.Patch, _) => WriteBody.ParseWrappedPatch(bytes),
-                _ => WriteBody.Parse(bytes, endpoint),
-            };
-            return body.Problem is { } notAccepted
-                ? (null, notAccepted)
-                : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
-        }
-        catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        var body = (endpoint, patchFormat) switch
         {
-            return (null, options.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.ValueTooLarge);
-        }
-        catch (JsonException malformed)
-        {
-            return (null, Problem.BadJson(malformed));
-        }
+            (_, { } format) => WriteBody.ParsePatch(bytes, format),
+            (KeyEndpoint.Patch, _) => WriteBody.ParseWrappedPatch(bytes),
+            _ => WriteBody.Parse(bytes, endpoint),
+        };
+        return body.Problem is { } notAccepted
+            ? (null, notAccepted)
+            : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
     }
 
     private static bool TryReadKey(HttpContext context, [NotNullWhen(true)] out Key? key, [NotNullWhen(false)] out Problem? problem)
@@ -135,25 +132,14 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return (null, Problem.BadRequest("'ttl' is not valid as a query parameter here. Set the JSON property 'ttl' on each sibling."));
         }
 
-        try
+        SiblingsWrites.RaiseBodySizeLimit(request);
+        if (bodies.CanNeverRead(request) && request.ContentLength <= KeyApi.MaxSiblingsBodySizeBytes)
         {
-            SiblingsWrites.RaiseBodySizeLimit(request);
-            if (bodies.CanNeverRead(request) && request.ContentLength <= KeyApi.MaxSiblingsBodySizeBytes)
-            {
-                return (null, Problem.SiblingsExceedMemory);
-            }
+            return (null, Problem.SiblingsExceedMemory);
+        }
 
-            var (bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
-            return bytes is null ? (null, problem) : rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes));
-        }
-        catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            return (null, Problem.SiblingsTooLarge);
-        }
-        catch (JsonException malformed)
-        {
-            return (null, Problem.BadJson(malformed));
-        }
+        var (bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies, Problem.SiblingsTooLarge);
+        return bytes is null ? (null, problem) : rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes));
     }
 
     private static KeyEndpoint EndpointOf(string method) => method switch

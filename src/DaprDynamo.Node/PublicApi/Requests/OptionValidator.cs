@@ -62,7 +62,8 @@ internal static class OptionValidator
             return null;
         }
 
-        var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAndReleaseReservationAsync(request));
+        var reading = bodies.ReadAndReleaseReservationAsync(request);
+        var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(reading, Problem.ValueTooLarge);
         try
         {
             return body is null ? problem : CheckEmptyJson(JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8), endpoint);

@@ -16,16 +16,15 @@ internal readonly record struct SiblingItem(ReadOnlyMemory<byte> Value, string? 
 /// </summary>
 internal static class SiblingsBody
 {
-    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 3 };
+    private const int MaxDepth = KeyApi.MaxValueDepth + 3;
 
     /// <summary>Parses a body into its siblings, of which there is at least one.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
     internal static IReadOnlyList<SiblingItem> Parse(ReadOnlyMemory<byte> body) =>
-        BodyReader.Parse(body, ReaderOptions.MaxDepth, Read);
+        BodyReader.Parse(body, MaxDepth, Read);
 
-    private static List<SiblingItem> Read(ReadOnlySpan<byte> utf8)
+    private static List<SiblingItem> Read(ref Utf8JsonReader reader)
     {
-        var reader = new Utf8JsonReader(utf8, ReaderOptions);
         BodyReader.ReadStartObject(ref reader);
         List<SiblingItem>? siblings = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
@@ -36,8 +35,6 @@ internal static class SiblingsBody
                 : throw UnexpectedProperty(name, "The body must contain only 'siblings'.");
         }
 
-        // Read past the closing brace, so that the reader throws if anything follows the object.
-        reader.Read();
         return siblings ?? throw new JsonException("Missing property 'siblings'.");
     }
 

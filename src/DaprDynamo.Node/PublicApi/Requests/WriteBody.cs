@@ -14,7 +14,8 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <param name="CausalContextToken">The clock; null if the property is missing.</param>
 internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalContextToken)
 {
-    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 1 };
+    private const int MaxDepth = KeyApi.MaxValueDepth + 1;
+
     private static readonly WriteBody Empty = new(Value: null, CausalContextToken: null);
 
     /// <summary>The error for the first property that the endpoint does not take; null if there is none.</summary>
@@ -26,45 +27,30 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
     /// <summary>Parses the JSON body of a patch request, which holds the document in <c>jsonPatch</c> or <c>mergePatch</c>.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
     internal static WriteBody ParseWrappedPatch(ReadOnlyMemory<byte> body) =>
-        BodyReader.Parse(body, ReaderOptions.MaxDepth, ReadWrappedPatch);
+        BodyReader.Parse(body, MaxDepth, ReadWrappedPatch);
 
     /// <summary>Parses the body of a patch request that is the patch document alone.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
-    internal static WriteBody ParsePatch(ReadOnlyMemory<byte> body, PatchFormat format)
-    {
-        var options = new JsonReaderOptions { MaxDepth = Patch.MaxDepthOf(format) };
-        return new(BodyReader.Parse(body, options.MaxDepth, Compact), CausalContextToken: null) { PatchFormat = format };
-
-        ReadOnlyMemory<byte> Compact(ReadOnlySpan<byte> utf8)
-        {
-            var reader = new Utf8JsonReader(utf8, options);
-            reader.Read();
-            var json = BodyReader.CopyValue(ref reader);
-
-            // The reader throws if anything follows the document.
-            reader.Read();
-            return json;
-        }
-    }
+    internal static WriteBody ParsePatch(ReadOnlyMemory<byte> body, PatchFormat format) =>
+        new(BodyReader.Parse(body, Patch.MaxDepthOf(format), ReadPatch), CausalContextToken: null) { PatchFormat = format };
 
     /// <summary>Parses the body of a create or put request.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
-    internal static WriteBody Parse(ReadOnlyMemory<byte> body, KeyEndpoint endpoint)
+    internal static WriteBody Parse(ReadOnlyMemory<byte> body, KeyEndpoint endpoint) =>
+        BodyReader.Parse<WriteBody>(body, MaxDepth, endpoint == KeyEndpoint.Create ? ReadCreate : ReadPut);
+
+    private static WriteBody ReadCreate(ref Utf8JsonReader reader) => Read(ref reader, KeyEndpoint.Create);
+
+    private static WriteBody ReadPut(ref Utf8JsonReader reader) => Read(ref reader, KeyEndpoint.Put);
+
+    private static ReadOnlyMemory<byte> ReadPatch(ref Utf8JsonReader reader)
     {
-        var utf8 = JsonInput.ToUtf8(body).Span;
-        try
-        {
-            return Read(utf8, endpoint);
-        }
-        catch (JsonException failure)
-        {
-            throw BodyReader.WithSyntaxErrorDetails(failure, utf8, ReaderOptions.MaxDepth);
-        }
+        reader.Read();
+        return BodyReader.CopyValue(ref reader);
     }
 
-    private static WriteBody Read(ReadOnlySpan<byte> utf8, KeyEndpoint endpoint)
+    private static WriteBody Read(ref Utf8JsonReader reader, KeyEndpoint endpoint)
     {
-        var reader = new Utf8JsonReader(utf8, ReaderOptions);
         BodyReader.ReadStartObject(ref reader);
         ReadOnlyMemory<byte>? value = null;
         string? clock = null;
@@ -90,9 +76,6 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
             }
         }
 
-        // Read past the closing brace, so that the reader throws if anything follows the object.
-        reader.Read();
-
         // Without 'value', the properties are probably the caller's data, which it forgot to wrap.
         var isUnwrapped = value is null && problem is not null;
         return new(value, clock)
@@ -101,9 +84,8 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
         };
     }
 
-    private static WriteBody ReadWrappedPatch(ReadOnlySpan<byte> utf8)
+    private static WriteBody ReadWrappedPatch(ref Utf8JsonReader reader)
     {
-        var reader = new Utf8JsonReader(utf8, ReaderOptions);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
         {
             return Empty with { Problem = PatchProblems.NotOneDocument };
@@ -133,8 +115,6 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
             body = Empty with { Value = BodyReader.CopyValue(ref reader), PatchFormat = format };
         }
 
-        // Read past the closing brace, so that the reader throws if anything follows the object.
-        reader.Read();
         return body;
     }
 
