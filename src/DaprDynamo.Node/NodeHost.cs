@@ -152,8 +152,7 @@ public static class NodeHost
         var clusterToken = new ClusterTokenFilter(tokens);
         app.MapServiceDefaults(context => Task.FromResult(clusterToken.Authenticate(context)))
             ?.AddEndpointFilter(new ClusterTokenFilter(tokens, alsoAccepted: tokens.Metrics));
-        // No service depends on ReplicationMetrics, so resolve it here to register its instruments.
-        app.Services.GetRequiredService<ReplicationMetrics>();
+        ReplicationMetrics.Register(app.Services);
         ReadinessMetric.Register(app.Services);
         var access = app.Services.GetRequiredService<PublicAccess>();
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
@@ -221,7 +220,6 @@ public static class NodeHost
             json.SerializerOptions.TypeInfoResolver = JsonTypeInfoResolver.Combine(NodeJson.Default, ApiDocs.SchemaTypes);
             json.SerializerOptions.MaxDepth = KeyApi.MaxAnswerDepth;
         });
-        services.AddSingleton<ReplicationMetrics>();
         services.AddSingleton<LastBackup>();
         services.AddSingleton<BackupReportEndpoint>();
         services.AddSingleton<StoreMetrics>();
@@ -297,8 +295,7 @@ public static class NodeHost
         services.AddCrossOriginGuard(OwnHostNames);
     }
 
-    private static Meter RequestMeterOf(IServiceProvider provider) => provider.GetRequiredService<IMeterFactory>()
-        .Create(NodeMeter.Options("DaprDynamo.Requests", provider.GetRequiredService<ServiceIdentity>()));
+    private static Meter RequestMeterOf(IServiceProvider provider) => NodeMeter.Create(provider, "DaprDynamo.Requests");
 
     /// <summary>
     /// Returns the host names under which this node may be addressed. They include the seeds' names, because nodes usually share one seed

@@ -56,12 +56,7 @@ internal sealed class StatsReport(
         var counters = node.Admin.Statistics;
         var traffic = peers.Traffic;
         return new(
-            new Dictionary<string, long>(StringComparer.Ordinal)
-            {
-                ["read"] = counters.ReadRepairs,
-                ["handoff"] = counters.HintsDelivered + counters.HintsRedirected,
-                ["exchange"] = counters.AntiEntropyRepairs,
-            },
+            ReplicationMetrics.CountRepairsByCause(counters),
             counters.ReadRepairsSkipped,
             counters.HedgedRequests,
             counters.ForwardedWrites,

@@ -8,4 +8,7 @@ internal static class NodeMeter
 {
     internal static MeterOptions Options(string name, ServiceIdentity identity) =>
         new(name) { Version = identity.Version, Tags = [new("service.instance.id", identity.InstanceId)] };
+
+    internal static Meter Create(IServiceProvider services, string name) =>
+        services.GetRequiredService<IMeterFactory>().Create(Options(name, services.GetRequiredService<ServiceIdentity>()));
 }

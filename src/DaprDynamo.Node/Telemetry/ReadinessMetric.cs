@@ -1,6 +1,4 @@
-using System.Diagnostics.Metrics;
 using DaprDynamo.ServiceDefaults.Health;
-using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 
@@ -15,8 +13,7 @@ internal static class ReadinessMetric
             .Where(static registration => registration.Tags.Contains(HealthExtensions.ReadyTag))
             .Select(each => (Check: each.Factory(services), Context: new HealthCheckContext { Registration = each }))
             .ToList();
-        services.GetRequiredService<IMeterFactory>()
-            .Create(NodeMeter.Options("DaprDynamo.Health", services.GetRequiredService<ServiceIdentity>()))
+        NodeMeter.Create(services, "DaprDynamo.Health")
             .CreateObservableGauge(
                 "dynamo.ready",
                 () => checks.TrueForAll(static each => Passes(each.Check, each.Context)) ? 1 : 0,
