@@ -17,7 +17,7 @@ internal static class MembersReport
         var view = running.Membership.Current;
         return new MembersResponse
         {
-            Members = [.. view.Members.Values.Select(member => WithZones(Of(running, member), view))],
+            Members = [.. view.Members.Values.Select(member => Of(running, view, member))],
             Formation = running.Node.ClusterId,
             ViewDigest = view.MembershipDigest.ToString("x16", CultureInfo.InvariantCulture),
             Epoch = view.RingEpoch,
@@ -29,43 +29,39 @@ internal static class MembersReport
         };
     }
 
-    private static MemberResponse WithZones(MemberResponse member, ClusterView view)
-    {
-        var zone = view.ZoneOf(member.NodeId);
-        var configured = view.ConfiguredZoneOf(member.NodeId);
-        return member with { Zone = zone, ConfiguredZone = configured == zone ? null : configured };
-    }
-
-    private static MemberResponse Of(RunningNode running, MemberRecord member)
+    private static MemberResponse Of(RunningNode running, ClusterView view, MemberRecord member)
     {
         var admin = running.Node.Admin;
-        return Of(running, member, admin.GetStatus(member.NodeId), member.IsInCluster ? admin.GetHealth(member.NodeId) : null);
+        var status = admin.GetStatus(member.NodeId);
+        var health = member.IsInCluster ? admin.GetHealth(member.NodeId) : null;
+        var zone = view.ZoneOf(member.NodeId);
+        var configuredZone = view.ConfiguredZoneOf(member.NodeId);
+        return new()
+        {
+            NodeId = member.NodeId,
+            Address = member.Address.ToString(),
+            Zone = zone,
+            ConfiguredZone = configuredZone == zone ? null : configuredZone,
+            State = MemberStateMapper.Of(StateOf(running, member)),
+            Phase = MemberStateMapper.Of(member.RingChangePhase),
+            IsRemoved = member.IsRemoved,
+            Replaces = member.Replaces,
+            Incarnation = member.Incarnation,
+            Version = member.Version,
+            Health = admin.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
+            IsReady = health?.IsReady,
+            ChangeWaitsFor = health?.RingChangeWaitReason,
+            IsLeaveRequested = IsLeaveRequested(running, member, health),
+            Warning = member.IsRemoved ? admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
+            Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
+            DiskUsedPercent = health is null ? null : admin.Reports.FindBulletinOf(member.NodeId)?.DiskUsedPercent,
+            IsSelf = member.NodeId == running.Membership.SelfId,
+            Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,
+            IncompleteCopies = status is { IncompletePartitionCount: > 0 }
+                ? new(status.IncompletePartitionCount, status.PreviousOwnersToCopyFrom)
+                : null,
+        };
     }
-
-    private static MemberResponse Of(RunningNode running, MemberRecord member, MemberStatus? status, NodeHealth? health) => new()
-    {
-        NodeId = member.NodeId,
-        Address = member.Address.ToString(),
-        Zone = member.Zone,
-        State = MemberStateMapper.Of(StateOf(running, member)),
-        Phase = MemberStateMapper.Of(member.RingChangePhase),
-        IsRemoved = member.IsRemoved,
-        Replaces = member.Replaces,
-        Incarnation = member.Incarnation,
-        Version = member.Version,
-        Health = running.Node.Admin.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
-        IsReady = health?.IsReady,
-        ChangeWaitsFor = health?.RingChangeWaitReason,
-        IsLeaveRequested = IsLeaveRequested(running, member, health),
-        Warning = member.IsRemoved ? running.Node.Admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
-        Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
-        DiskUsedPercent = health is null ? null : running.Node.Admin.Reports.FindBulletinOf(member.NodeId)?.DiskUsedPercent,
-        IsSelf = member.NodeId == running.Membership.SelfId,
-        Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,
-        IncompleteCopies = status is { IncompletePartitionCount: > 0 }
-            ? new(status.IncompletePartitionCount, status.PreviousOwnersToCopyFrom)
-            : null,
-    };
 
     /// <summary>
     /// Returns a member's state for the admin API. After this node has left the cluster, it keeps reporting itself as Leaving until the

@@ -52,10 +52,11 @@ internal sealed class PlanReport(RunningNode running, Rebalancing rebalancing)
         }
 
         var store = await running.Store.ReadStatisticsAsync(cancellationToken);
-        var loadsBefore = CountPartitionsByMember(before);
-        var loadsAfter = CountPartitionsByMember(after);
-        var nodeIds = loadsBefore.Keys.Union(loadsAfter.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal);
-        var own = loadsBefore.GetValueOrDefault(running.Membership.SelfId).Replicas;
+        var listsAfter = RingReport.PreferenceListsOf(after);
+        var loadsBefore = RingReport.CountPartitionsByMember(RingReport.PreferenceListsOf(before));
+        var loadsAfter = RingReport.CountPartitionsByMember(listsAfter);
+        var nodeIds = before.Members.Concat(after.Members).Select(member => member.NodeId).Distinct().Order(StringComparer.Ordinal);
+        var own = loadsBefore.Replicas.GetValueOrDefault(running.Membership.SelfId);
         var risk = (request.Remove ?? request.Replace) is { } removedId ? AssessRemoval(removedId) : null;
         var laterGains = request.Remove is null || risk is null ? [] : ListGainsOfRemovals(stepView, risk.LostIds);
         return new PlanResponse
@@ -72,13 +73,13 @@ internal sealed class PlanReport(RunningNode running, Rebalancing rebalancing)
             [
                 .. nodeIds.Select(nodeId => new PlannedMemberResponse(
                     nodeId,
-                    loadsBefore.GetValueOrDefault(nodeId).Primaries,
-                    loadsAfter.GetValueOrDefault(nodeId).Primaries,
-                    loadsBefore.GetValueOrDefault(nodeId).Replicas,
-                    loadsAfter.GetValueOrDefault(nodeId).Replicas,
+                    loadsBefore.Primaries.GetValueOrDefault(nodeId),
+                    loadsAfter.Primaries.GetValueOrDefault(nodeId),
+                    loadsBefore.Replicas.GetValueOrDefault(nodeId),
+                    loadsAfter.Replicas.GetValueOrDefault(nodeId),
                     gains.Count(gain => gain.NodeId == nodeId))),
             ],
-            PreferenceListsAfter = [.. AllPartitionNumbers(after).Select(partition => after.PreferenceListOf(partition).ReplicaIds)],
+            PreferenceListsAfter = listsAfter,
             ZoneChanges = after.Members.Count(member => before.Members.Any(old => old.NodeId == member.NodeId && old.Zone != member.Zone)),
             ZonesAfter = ZonesReport.Of(stepView.With(FinishChanges(stepView)), running),
             SpaceWarning = TransferSpace.Check(before, [.. gains, .. laterGains], running.Node.Admin.Reports.FindSpaceOf).Reason,
@@ -198,21 +199,4 @@ internal sealed class PlanReport(RunningNode running, Rebalancing rebalancing)
             ? $"{members} members take over more partitions, one member at a time, starting with {claimantIds[0]}."
             : $"{members} members take over more partitions in {claimantIds.Count} steps, starting with {claimantIds[0]}.";
     }
-
-    private static Dictionary<string, (int Primaries, int Replicas)> CountPartitionsByMember(Placement placement)
-    {
-        var loads = placement.Members.ToDictionary(member => member.NodeId, _ => (Primaries: 0, Replicas: 0), StringComparer.Ordinal);
-        foreach (var list in AllPartitionNumbers(placement).Select(partition => placement.PreferenceListOf(partition).ReplicaIds))
-        {
-            for (var i = 0; i < list.Length; i++)
-            {
-                var (primaries, replicas) = loads[list[i]];
-                loads[list[i]] = (primaries + (i == 0 ? 1 : 0), replicas + 1);
-            }
-        }
-
-        return loads;
-    }
-
-    private static IEnumerable<int> AllPartitionNumbers(Placement placement) => Enumerable.Range(0, placement.PartitionSpace.Count);
 }

@@ -14,18 +14,19 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
-        admin.MapGet("/plan", GetPlanAsync).WithName("getPlan").Produces<PlanResponse>().Produces(400).Produces(409).WithSummary(
-            "Preview a join, leave, removal, replacement or rebalance");
-        admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(400).Produces(409).WithSummary(
-            "Transfer this node's data to other members and leave the cluster, or cancel its join. With 'force', even if the data will "
-            + "not fit");
-        admin.MapPost("/leave/cancel", CancelLeaveAsync).WithName("cancelLeave").Produces<ChangeResponse>().Produces(409).Produces(507)
-            .WithSummary("Cancel this node's leave while it waits or copies");
-        admin.MapPost("/members/{id}/remove", RemoveAsync).WithName("removeMember")
+        admin.MapGet("/plan", GetPlanAsync).AddEndpointFilter(RequireRingAsync).WithName("getPlan")
+            .Produces<PlanResponse>().Produces(400).Produces(409).WithSummary("Preview a join, leave, removal, replacement or rebalance");
+        admin.MapPost("/leave", Leave).AddEndpointFilter(RequireRingAsync).WithName("leave")
+            .Produces<ChangeResponse>(202).Produces(400).Produces(409)
+            .WithSummary("Transfer this node's data to other members and leave the cluster, or cancel its join. With 'force', even if the "
+                + "data will not fit");
+        admin.MapPost("/leave/cancel", CancelLeaveAsync).AddEndpointFilter(RequireRingAsync).WithName("cancelLeave")
+            .Produces<ChangeResponse>().Produces(409).Produces(507).WithSummary("Cancel this node's leave while it waits or copies");
+        admin.MapPost("/members/{id}/remove", RemoveAsync).AddEndpointFilter(RequireRingAsync).WithName("removeMember")
             .Produces<ChangeResponse>(202).Produces(400).Produces(404).Produces(409)
             .WithSummary("Remove a dead member. With 'force', the member is removed even if it is still running or holds the only copy of "
                 + "some data");
-        admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance")
+        admin.MapPost("/rebalance", RebalanceAsync).AddEndpointFilter(RequireRingAsync).WithName("rebalance")
             .Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(400).Produces(409)
             .WithSummary("Apply the configured zones, and rebalance the cluster. With 'force', even if the data will not fit");
     }
@@ -40,11 +41,6 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         string? by = null,
         bool rebalance = false)
     {
-        if (NoRingProblem is { } noRing)
-        {
-            return noRing;
-        }
-
         try
         {
             return Results.Ok(await plan.ReadAsync(new(join, zone, leave, remove, replace, by, rebalance), cancellationToken));
@@ -61,11 +57,6 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 
     private IResult Leave(bool force = false)
     {
-        if (NoRingProblem is { } noRing)
-        {
-            return noRing;
-        }
-
         var view = running.Membership.Current;
         var own = view.Members.GetValueOrDefault(running.Membership.SelfId);
         if (own is not { IsInCluster: true })
@@ -91,11 +82,6 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 
     private async Task<IResult> CancelLeaveAsync()
     {
-        if (NoRingProblem is { } noRing)
-        {
-            return noRing;
-        }
-
         try
         {
             var approval = await running.Node.Admin.CancelLeaveAsync();
@@ -105,17 +91,12 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         }
         catch (StoreFullException)
         {
-            return new ProblemResult(new Problem(507, ProblemTypes.StoreFull, "The node's disk is full. Free some space, and try again."));
+            return new ProblemResult(Problem.DiskFull);
         }
     }
 
     private async Task<IResult> RemoveAsync(string id, CancellationToken cancellationToken, bool force = false)
     {
-        if (NoRingProblem is { } noRing)
-        {
-            return noRing;
-        }
-
         var risk = plan.AssessRemoval(id);
         var spaceWarning = await FindSpaceWarningAsync(new(Remove: id), cancellationToken);
         var result = await running.Node.Admin.RemoveAsync(id, force);
@@ -133,11 +114,6 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 
     private async Task<IResult> RebalanceAsync(CancellationToken cancellationToken, bool force = false)
     {
-        if (NoRingProblem is { } noRing)
-        {
-            return noRing;
-        }
-
         var spaceWarning = force ? null : await FindSpaceWarningAsync(new(Rebalance: true), cancellationToken);
         if (spaceWarning is not null)
         {
@@ -170,12 +146,11 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         }
     }
 
-    /// <summary>
-    /// The 409 response of a node that has no ring to change, because it has not joined a cluster or is a duplicate; otherwise null.
-    /// </summary>
-    private ProblemResult? NoRingProblem => running.Membership.Current.Members.IsEmpty || running.Node.HasYielded
-        ? new(Problem.Conflict(running.Node.NotServingReason ?? "The node has not joined a cluster yet."))
-        : null;
+    /// <summary>Responds with 409 if the node has no ring to change, because it has not joined a cluster or is a duplicate.</summary>
+    private async ValueTask<object?> RequireRingAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
+        running.Membership.Current.Members.IsEmpty || running.Node.HasYielded
+            ? new ProblemResult(Problem.Conflict(running.Node.NotServingReason ?? "The node has not joined a cluster yet."))
+            : await next(context);
 
     private static IResult Accepted(string message) => Results.Accepted(uri: null, new ChangeResponse(message));
 }

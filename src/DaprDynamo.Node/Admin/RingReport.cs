@@ -11,8 +11,7 @@ internal static class RingReport
     {
         var placement = view.ReadPlacement;
         var lists = PreferenceListsOf(placement);
-        var primaries = lists.Where(list => list.Count > 0).CountBy(list => list[0]).ToDictionary(StringComparer.Ordinal);
-        var replicas = lists.SelectMany(list => list).CountBy(nodeId => nodeId).ToDictionary(StringComparer.Ordinal);
+        var (primaries, replicas) = CountPartitionsByMember(lists);
         return new RingResponse
         {
             ClusterName = view.Settings.Name,
@@ -40,8 +39,14 @@ internal static class RingReport
         };
     }
 
-    private static List<IReadOnlyList<string>> PreferenceListsOf(Placement placement) =>
+    internal static List<IReadOnlyList<string>> PreferenceListsOf(Placement placement) =>
         [.. Enumerable.Range(0, placement.PartitionSpace.Count).Select(partition => placement.PreferenceListOf(partition).ReplicaIds)];
+
+    /// <summary>Counts the partitions of which each member is the primary, and those of which it is a replica.</summary>
+    internal static (Dictionary<string, int> Primaries, Dictionary<string, int> Replicas) CountPartitionsByMember(
+        List<IReadOnlyList<string>> lists) => (
+        lists.Where(list => list.Count > 0).CountBy(list => list[0]).ToDictionary(StringComparer.Ordinal),
+        lists.SelectMany(list => list).CountBy(nodeId => nodeId).ToDictionary(StringComparer.Ordinal));
 
     private static KeyPlacementResponse PlacementOf(ClusterView view, Key key)
     {
