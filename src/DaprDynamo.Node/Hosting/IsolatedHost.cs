@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
@@ -29,26 +30,15 @@ internal static class IsolatedHost
 
     private sealed class RenamingMeterFactory : IMeterFactory
     {
-        private readonly Lock _lock = new();
-        private readonly List<Meter> _meters = [];
+        private readonly ConcurrentQueue<Meter> _meters = new();
 
         public Meter Create(MeterOptions options)
         {
             var meter = new Meter($"{Name}.{options.Name}", options.Version, options.Tags, scope: this);
-            lock (_lock)
-            {
-                _meters.Add(meter);
-            }
-
+            _meters.Enqueue(meter);
             return meter;
         }
 
-        public void Dispose()
-        {
-            lock (_lock)
-            {
-                _meters.ForEach(static meter => meter.Dispose());
-            }
-        }
+        public void Dispose() => Array.ForEach([.. _meters], static meter => meter.Dispose());
     }
 }

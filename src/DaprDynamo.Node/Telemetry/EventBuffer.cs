@@ -56,7 +56,7 @@ internal sealed class EventBuffer(int capacity)
         }
     }
 
-    /// <summary>Waits until there is an event after the given sequence number, or until the timeout expires.</summary>
+    /// <summary>Waits for an event after the given sequence number. A timeout or a cancellation ends the wait without an error.</summary>
     internal async Task WaitAsync(long after, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         Task arrived;
@@ -71,14 +71,7 @@ internal sealed class EventBuffer(int capacity)
             arrived = _nextEventArrived.Task;
         }
 
-        try
-        {
-            await arrived.WaitAsync(timeout, time, cancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            // No event arrived in time. The reader gets an empty page.
-        }
+        await arrived.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static bool IsFastSuccessfulRequest(TelemetryEvent telemetryEvent) =>

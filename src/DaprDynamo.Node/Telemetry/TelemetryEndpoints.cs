@@ -31,7 +31,10 @@ internal sealed class TelemetryEndpoints(
         var cursor = Math.Max(0, after);
         if (wait > 0)
         {
-            await WaitAsync(events, cursor, TimeSpan.FromSeconds(Math.Min(wait, MaxWaitSeconds)), cancellationToken);
+            // Shutdown waits for requests in flight, so a long poll must end as soon as the host begins to stop.
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.ApplicationStopping);
+            await events.WaitAsync(cursor, TimeSpan.FromSeconds(Math.Min(wait, MaxWaitSeconds)), time, cancellation.Token);
+            cancellationToken.ThrowIfCancellationRequested();
         }
 
         var (found, next, dropped) = events.Read(cursor, MaxEventsPerResponse);
@@ -46,19 +49,5 @@ internal sealed class TelemetryEndpoints(
             ReportsChanges = true,
             Events = found,
         };
-    }
-
-    private async Task WaitAsync(EventBuffer events, long cursor, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        // Shutdown waits for requests in flight, so a long poll must end as soon as the host begins to stop.
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.ApplicationStopping);
-        try
-        {
-            await events.WaitAsync(cursor, timeout, time, cancellation.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The node is stopping. Return the events that are already buffered.
-        }
     }
 }
