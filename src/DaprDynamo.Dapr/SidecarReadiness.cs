@@ -66,10 +66,10 @@ public sealed class SidecarReadiness(
         while (true)
         {
             await Task.Delay(ProbeIntervalAfterStartup, time, stoppingToken).ConfigureAwait(false);
-            var probe = await ProbeAsync(stoppingToken).ConfigureAwait(false);
+            var failure = await FindFailureAsync(stoppingToken).ConfigureAwait(false);
             // Report an outage only after two consecutive failures, because a single timeout may be caused by an overloaded machine.
-            consecutiveFailures = probe.IsReady ? 0 : consecutiveFailures + 1;
-            var outage = consecutiveFailures > 1 ? probe.FailureReason : null;
+            consecutiveFailures = failure is null ? 0 : consecutiveFailures + 1;
+            var outage = consecutiveFailures > 1 ? failure : null;
             if (outage is not null && _outageReason is null)
             {
                 logger.LogWarning("{Sidecar}", outage);
@@ -80,7 +80,7 @@ public sealed class SidecarReadiness(
             }
 
             _outageReason = outage;
-            if (!probe.IsReady && await RefusesConnectionsAsync(stoppingToken).ConfigureAwait(false))
+            if (failure is not null && await RefusesConnectionsAsync(stoppingToken).ConfigureAwait(false))
             {
                 OnRefusingConnections?.Invoke();
             }
@@ -94,20 +94,14 @@ public sealed class SidecarReadiness(
     public async Task WaitUntilReadyAsync(CancellationToken stoppingToken)
     {
         long? loggedAt = null;
-        while (true)
+        while (await FindFailureAsync(stoppingToken).ConfigureAwait(false) is { } failure)
         {
-            var probe = await ProbeAsync(stoppingToken).ConfigureAwait(false);
-            if (probe.IsReady)
-            {
-                break;
-            }
-
-            _notReadyReason = probe.FailureReason;
+            _notReadyReason = failure;
             if (loggedAt is not { } last || time.GetElapsedTime(last) >= WarningInterval)
             {
                 // Log the first wait for the sidecar as information and later ones as warnings, because an application and its sidecar
                 // start together and a short wait is normal.
-                logger.Log(loggedAt is null ? LogLevel.Information : LogLevel.Warning, "{Trouble}", probe.FailureReason);
+                logger.Log(loggedAt is null ? LogLevel.Information : LogLevel.Warning, "{Trouble}", failure);
                 loggedAt = time.GetTimestamp();
             }
 
@@ -153,7 +147,8 @@ public sealed class SidecarReadiness(
         }
     }
 
-    private async Task<ProbeResult> ProbeAsync(CancellationToken stopping)
+    /// <returns>The reason why the sidecar is not ready; null if it is ready.</returns>
+    private async Task<string?> FindFailureAsync(CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(ProbeTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
@@ -162,33 +157,30 @@ public sealed class SidecarReadiness(
             var isHealthy = await CheckOutboundHealthAsync(linked.Token).ConfigureAwait(false);
             if (!isHealthy)
             {
-                return ProbeResult.Failed($"Waiting for the Dapr sidecar at {settings.HttpEndpoint}.");
+                return $"Waiting for the Dapr sidecar at {settings.HttpEndpoint}.";
             }
 
             var metadata = await dapr.GetMetadataAsync(linked.Token).ConfigureAwait(false);
             if (metadata.Id is { Length: > 0 } id && id != appId)
             {
-                return ProbeResult.Failed(
-                    $"The sidecar at {settings.HttpEndpoint} belongs to the Dapr app {id}, not to {appId}. "
-                    + "Set DAPR_HTTP_PORT and DAPR_GRPC_PORT to the ports of this node's own sidecar.");
+                return $"The sidecar at {settings.HttpEndpoint} belongs to the Dapr app {id}, not to {appId}. "
+                    + "Set DAPR_HTTP_PORT and DAPR_GRPC_PORT to the ports of this node's own sidecar.";
             }
 
-            return ProbeResult.Ready;
+            return null;
         }
         catch (DaprException rejection) when (rejection.InnerException is RpcException { StatusCode: StatusCode.Unauthenticated })
         {
-            return ProbeResult.Failed(
-                $"The Dapr sidecar at {settings.HttpEndpoint} rejected this node: DAPR_API_TOKEN is missing or wrong.");
+            return $"The Dapr sidecar at {settings.HttpEndpoint} rejected this node: DAPR_API_TOKEN is missing or wrong.";
         }
         catch (DaprException failure)
         {
-            return ProbeResult.Failed(
-                $"The Dapr sidecar at {settings.HttpEndpoint} did not return its app ID. Check DAPR_GRPC_PORT. "
-                + $"{(failure.InnerException as RpcException)?.Status.Detail}");
+            return $"The Dapr sidecar at {settings.HttpEndpoint} did not return its app ID. Check DAPR_GRPC_PORT. "
+                + $"{(failure.InnerException as RpcException)?.Status.Detail}";
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return ProbeResult.Failed($"The request to the Dapr sidecar at {settings.HttpEndpoint} timed out.");
+            return $"The request to the Dapr sidecar at {settings.HttpEndpoint} timed out.";
         }
     }
 }

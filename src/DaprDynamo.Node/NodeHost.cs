@@ -166,7 +166,7 @@ public static class NodeHost
         app.Services.GetRequiredService<BatchEndpoint>().Map(api);
         // Exclude the peer endpoints from the HTTP metrics. With Dapr, a peer link is one long-lived request, which would distort the
         // durations.
-        SuppressRejectionLogMetadata.AddTo(app.MapPeers().DisableHttpMetrics());
+        app.MapPeers().DisableHttpMetrics().WithMetadata(new SuppressRejectionLogMetadata());
     }
 
     private static void MapOperatorEndpoints(IEndpointRouteBuilder routes)

@@ -62,9 +62,6 @@ internal sealed class RunningNode(
     /// <inheritdoc cref="SqliteRecordStore.RebuildStatus"/>
     internal string? RebuildStatus => (_store as SqliteRecordStore)?.RebuildStatus;
 
-    /// <summary>The zone in this node's settings, which the ring may not use yet.</summary>
-    internal string ConfiguredZone => membership.Zone;
-
     /// <inheritdoc cref="MembershipOptions.HasSimulatedZones"/>
     internal bool HasSimulatedZones => membership.HasSimulatedZones;
 

@@ -56,9 +56,13 @@ public static class HostCommand
             command.Add(option);
         }
 
-        foreach (var setting in CreateOptionsFor(settings))
+        foreach (var setting in settings)
         {
-            command.Add(setting);
+            command.Add(new Option<string>($"--{setting.Key}")
+            {
+                Description = setting.Summary.Replace("`", "", StringComparison.Ordinal),
+                DefaultValueFactory = setting.Default.Length > 0 ? _ => setting.Default : null,
+            });
         }
 
         return command;
@@ -86,20 +90,5 @@ public static class HostCommand
         }
 
         return null;
-    }
-
-    private static IEnumerable<Option> CreateOptionsFor(IReadOnlyList<SettingDescription> settings)
-    {
-        foreach (var setting in settings)
-        {
-            var summary = setting.Summary.Replace("`", "", StringComparison.Ordinal);
-            var option = new Option<string>($"--{setting.Key}") { Description = summary };
-            if (setting.Default.Length > 0)
-            {
-                option.DefaultValueFactory = _ => setting.Default;
-            }
-
-            yield return option;
-        }
     }
 }

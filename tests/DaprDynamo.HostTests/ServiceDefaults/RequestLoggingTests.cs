@@ -35,7 +35,8 @@ public sealed class RequestLoggingTests
         await using var host = await TestHost.StartAsync(
             app =>
             {
-                SuppressRejectionLogMetadata.AddTo(app.MapGet("/peer", () => Results.StatusCode(StatusCodes.Status401Unauthorized)));
+                app.MapGet("/peer", () => Results.StatusCode(StatusCodes.Status401Unauthorized))
+                    .WithMetadata(new SuppressRejectionLogMetadata());
                 app.MapGet("/busy", (HttpContext context) =>
                 {
                     context.Response.Headers.RetryAfter = "1";
