@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using DaprDynamo.Disk;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Hosting;
@@ -51,16 +50,9 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
 
     private static string DigestOf(IReloadable credential)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
         {
-            foreach (var file in credential.ListFiles())
-            {
-                hash.AppendData(Encoding.UTF8.GetBytes(file));
-                hash.AppendData(DigestOf(file));
-            }
-
-            return Convert.ToHexString(hash.GetCurrentHash());
+            return string.Join('\n', credential.ListFiles().Select(static file => $"{file}={DigestOf(file)}"));
         }
         catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
@@ -68,17 +60,17 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
         }
     }
 
-    private static byte[] DigestOf(string file)
+    private static string DigestOf(string file)
     {
         try
         {
             using var content = File.OpenRead(file);
-            return SHA256.HashData(content);
+            return Convert.ToHexString(SHA256.HashData(content));
         }
         catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             // An unreadable file is a change too, but must not hide the changes of other files. The reload reports the cause.
-            return Encoding.UTF8.GetBytes(failure.Message);
+            return failure.Message;
         }
     }
 
