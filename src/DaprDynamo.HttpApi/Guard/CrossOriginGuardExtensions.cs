@@ -1,4 +1,4 @@
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HostFiltering;
 using Microsoft.Extensions.Configuration;

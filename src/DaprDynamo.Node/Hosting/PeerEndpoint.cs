@@ -4,7 +4,7 @@ using System.Net.Security;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Carriers;
 using Microsoft.AspNetCore.Connections;

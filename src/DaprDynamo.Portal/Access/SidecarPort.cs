@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using DaprDynamo.Dapr;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.AspNetCore.Http.Extensions;
 
 namespace DaprDynamo.Portal.Access;

@@ -1,3 +1,4 @@
+using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -85,14 +86,10 @@ public static class HostRunner
             exception, host?.Services.GetService<IConfiguration>() is { } configuration ? ReadListenAddresses(configuration) : []);
 
     /// <summary>Reads the listen addresses from the configuration, because Kestrel clears its own list when binding fails.</summary>
-    private static IEnumerable<string> ReadListenAddresses(IConfiguration configuration)
-    {
-        var endpoints = configuration.GetSection("Kestrel:Endpoints").GetChildren()
-            .Select(endpoint => endpoint["Url"]).OfType<string>().ToList();
-        return endpoints.Count > 0
-            ? endpoints
-            : configuration["urls"]?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
-    }
+    private static IEnumerable<string> ReadListenAddresses(IConfiguration configuration) =>
+        ListenAddresses.ReadNamedEndpoints(configuration) is { Count: > 0 } endpoints
+            ? endpoints.Select(endpoint => endpoint.Value)
+            : ListenAddresses.ReadUrls(configuration);
 
     private static void LogUnexpectedFailure(Exception exception, IHost? host, bool started)
     {

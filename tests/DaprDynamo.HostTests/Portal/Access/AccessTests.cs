@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using DaprDynamo.Portal.Access;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.TestKit.Backups;
 using DaprDynamo.TestKit.InProcess;

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
-namespace DaprDynamo.ServiceDefaults.Guard;
+namespace DaprDynamo.ServiceDefaults.Options;
 
 /// <summary>
 /// Determines the listen addresses before the server starts, with Kestrel's precedence: <c>Kestrel:Endpoints</c>, then <c>urls</c>, then
