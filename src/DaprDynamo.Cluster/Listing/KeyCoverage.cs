@@ -56,7 +56,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
             {
                 calls.Remove(call);
                 var response = await call.Response;
-                pages.IsOverloaded |= response is PeerFailure { Kind: PeerFailureKind.Overloaded };
+                pages.IsOverloaded |= IsBusy(call, response);
                 if (response is KeysListed listed)
                 {
                     pages.Add(call.NodeId, call.Request, listed);
@@ -183,6 +183,14 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
             }
         }
     }
+
+    /// <summary>A filter can wait for its turn beyond the call's deadline, so that even the member's rejection comes too late.</summary>
+    private bool IsBusy(ListCall call, PeerResponse response) => (response as PeerFailure)?.Kind switch
+    {
+        PeerFailureKind.Overloaded => true,
+        PeerFailureKind.NoAnswer => call.Request.Filter is not null && !detector.IsSuspect(call.NodeId),
+        _ => false,
+    };
 
     /// <summary>Waits until a round's members have responded or are late. If none could be asked, it waits for a late one.</summary>
     private async Task WaitForRoundAsync(List<ListCall> round, List<ListCall> unfinished)

@@ -23,7 +23,7 @@ internal sealed class KeyPageMerger(PartitionSpace space, ScanRange range)
     /// <summary>Whether an index has served every member's page.</summary>
     internal bool IsIndexed { get; private set; } = true;
 
-    /// <summary>Whether a member has responded that it had no time for its page.</summary>
+    /// <summary>Whether a running member has had no time for its page.</summary>
     internal bool IsOverloaded { get; set; }
 
     /// <summary>Returns the IDs of the members that have returned a page of keys for a ring partition.</summary>

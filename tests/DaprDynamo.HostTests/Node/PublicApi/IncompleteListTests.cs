@@ -18,9 +18,12 @@ namespace DaprDynamo.HostTests.Node.PublicApi;
 public sealed class IncompleteListTests
 {
     [Theory]
-    [InlineData(PeerFailureKind.Overloaded, HttpStatusCode.ServiceUnavailable, ProblemTypes.Overloaded)]
-    [InlineData(PeerFailureKind.Unreachable, HttpStatusCode.GatewayTimeout, ProblemTypes.QuorumNotReached)]
-    public async Task Busy_replica_is_told_apart_from_one_that_does_not_respond(PeerFailureKind kind, HttpStatusCode status, string type)
+    [InlineData(PeerFailureKind.Overloaded, "", HttpStatusCode.ServiceUnavailable, ProblemTypes.Overloaded)]
+    [InlineData(PeerFailureKind.NoAnswer, "&filter=@.a", HttpStatusCode.ServiceUnavailable, ProblemTypes.Overloaded)]
+    [InlineData(PeerFailureKind.NoAnswer, "", HttpStatusCode.GatewayTimeout, ProblemTypes.QuorumNotReached)]
+    [InlineData(PeerFailureKind.Unreachable, "&filter=@.a", HttpStatusCode.GatewayTimeout, ProblemTypes.QuorumNotReached)]
+    public async Task Busy_replica_is_told_apart_from_one_that_does_not_respond(
+        PeerFailureKind kind, string options, HttpStatusCode status, string type)
     {
         await using var cluster = await TestCluster.StartAsync(
             2,
@@ -28,7 +31,7 @@ public sealed class IncompleteListTests
             services => services.AddSingleton<IReplicaTransport>(
                 provider => new FailingLists(provider.GetRequiredService<PeerLinks>(), kind)));
 
-        using var response = await cluster[1].Http.GetAsync(new Uri("/v1?quorum=2", UriKind.Relative));
+        using var response = await cluster[1].Http.GetAsync(new Uri($"/v1?quorum=2{options}", UriKind.Relative));
 
         var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
         Assert.Equal((status, type), (response.StatusCode, problem.GetProperty("type").GetString()));
