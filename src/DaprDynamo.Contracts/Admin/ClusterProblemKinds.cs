@@ -109,7 +109,7 @@ public static class ClusterProblemKinds
     /// <summary>The last backup that was reported to any member is too old. It is not reported before the first backup.</summary>
     /// <remarks>
     /// A restore would lose all later writes. Read the output of the scheduled or continuous backup. The limit is
-    /// <c>Dynamo:MaxBackupAgeHours</c>, or the interval of a continuous backup plus one hour.
+    /// <c>Dynamo:MaxBackupAgeHours</c>, or the interval of a continuous backup plus one hour if that is less.
     /// </remarks>
     public const string BackupOld = "backup-old";
 

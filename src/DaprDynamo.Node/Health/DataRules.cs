@@ -19,6 +19,18 @@ internal static class DataRules
     // A follower saves nothing while a node is down, so this allows for a restart.
     private static readonly TimeSpan MaxFollowerDelay = TimeSpan.FromHours(1);
 
+    private static readonly RemedyStep[] OldBackupSteps =
+    [
+        Run("Run {0}, and read the output of the scheduled backup.", "backup FOLDER"),
+        new("If backups are not daily, set Dynamo:MaxBackupAgeHours."),
+    ];
+
+    private static readonly RemedyStep[] StalledFollowerSteps =
+    [
+        new("Read the output of the continuous backup, and restart it if it has ended."),
+        Run("If you have stopped it for good, run {0}. The cluster then expects no further moments.", "backup FOLDER"),
+    ];
+
     internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
     {
         // Each node reaps its own share of the keys.
@@ -103,10 +115,7 @@ internal static class DataRules
             BackupOld, Warning, nodeId: null, "The last backup is old",
             detail: $"It began {ageText} ago.",
             impact: "A restore would lose all writes since then.",
-            [
-                Run("Run {0}, and read the output of the scheduled or continuous backup.", "backup FOLDER"),
-                new("If backups are less frequent than daily, set Dynamo:MaxBackupAgeHours."),
-            ]);
+            hasStalled ? StalledFollowerSteps : OldBackupSteps);
     }
 
     private static ClusterProblem? FindStuckTransaction(NodeFacts facts) => facts.OldestIntentAge <= MaxIntentAge ? null : Create(
