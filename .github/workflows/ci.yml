@@ -18,13 +18,13 @@ jobs:
     timeout-minutes: 45
     # .ci/install needs Debian's packages and root. The Compose tests create network namespaces and mounts.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -41,7 +41,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: dotnet test DaprDynamo.sln
         env:
           # With CI=true, a test that needs Linux or a missing program fails instead of being skipped.

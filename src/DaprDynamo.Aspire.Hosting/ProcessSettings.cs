@@ -42,7 +42,7 @@ internal static class ProcessSettings
         AddCommonVariables((ExecutableResource)context.Resource, variables);
         variables["Portal__DataDirectory"] = cluster.Folder is { } folder
             ? folder.PortalDirectory
-            : context.ExecutionContext.ServiceProvider.GetRequiredService<TemporaryFolder>().PathOf(cluster.Name);
+            : context.ExecutionContext.Services.GetRequiredService<TemporaryFolder>().PathOf(cluster.Name);
         // Stop the portal from remembering node addresses between runs, because each run passes it the current addresses of all nodes.
         variables["Portal__RememberNodes"] = "false";
         AddNodeList(cluster, "Portal__Nodes", variables);

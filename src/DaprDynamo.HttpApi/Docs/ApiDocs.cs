@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.OpenApi;
 using Scalar.AspNetCore;
 
 namespace DaprDynamo.HttpApi.Docs;
@@ -33,15 +34,19 @@ public static class ApiDocs
     /// <param name="operations">The operations that ASP.NET Core cannot infer from endpoints.</param>
     public static IServiceCollection AddApiDocs(
         this IServiceCollection services, string title, string version, IEnumerable<ApiOperation> operations) =>
-        services.AddOpenApi(DocumentName, openApi => openApi
-            .AddSchemaTransformer<EnumSchemas>()
-            .AddDocumentTransformer(async (document, context, cancellationToken) =>
+        services.AddOpenApi(DocumentName, openApi =>
+        {
+            // The default is 3.2, which the common generators of clients cannot read yet.
+            openApi.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
+            openApi.AddSchemaTransformer<EnumSchemas>();
+            openApi.AddDocumentTransformer(async (document, context, cancellationToken) =>
             {
                 document.Info.Title = title;
                 document.Info.Version = version;
                 await new SchemaGenerator(document, context).AddAllAsync(cancellationToken);
                 ApiDocument.AddOperationsAndSecurity(document, [.. operations, .. HealthDescription.Operations]);
-            }));
+            });
+        });
 
     /// <summary>Maps the document and the reference page. The page loads nothing from other origins.</summary>
     /// <param name="endpoints">The host's route builder.</param>

@@ -156,7 +156,7 @@ internal static class ApiDocument
 
     private static string FormatStatusCode(int status) => status.ToString(CultureInfo.InvariantCulture);
 
-    private static Dictionary<string, OpenApiMediaType> CreateContent(string type, string schema, OpenApiDocument document) =>
+    private static Dictionary<string, IOpenApiMediaType> CreateContent(string type, string schema, OpenApiDocument document) =>
         new(StringComparer.Ordinal) { [type] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document) } };
 
     private static OpenApiParameter ParameterOf(ApiParameter parameter, string path)

@@ -44,7 +44,7 @@ internal static class ClusterRunner
         }
         catch (Exception exception) when (StartupFailure.From(exception, [options.PortalAddress]) is { } failure)
         {
-            await Console.Error.WriteLineAsync(failure.Message);
+            await Console.Error.WriteLineAsync(failure.Message, CancellationToken.None);
             return failure.ExitCode;
         }
 

@@ -75,7 +75,7 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            await Console.Error.WriteLineAsync($"{entry.Id} was removed, but its data could not be moved: {failure.Message}");
+            await Console.Error.WriteLineAsync($"{entry.Id} was removed, but its data could not be moved: {failure.Message}", stopping);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            await Console.Error.WriteLineAsync($"{node.Id} has left, but its data could not be deleted: {failure.Message}");
+            await Console.Error.WriteLineAsync($"{node.Id} has left, but its data could not be deleted: {failure.Message}", stopping);
         }
     }
 }

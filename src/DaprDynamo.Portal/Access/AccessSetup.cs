@@ -60,8 +60,14 @@ internal static class AccessSetup
             // An endpoint without its own policy requires a viewer or an operator. An unknown path returns 404 to any caller.
             authorization.DefaultPolicy = authorization.GetPolicy(Policies.ViewPolicy)!;
             authorization.FallbackPolicy = new AuthorizationPolicyBuilder()
-                .RequireAssertion(access =>
-                    access.Resource is HttpContext context && (context.GetEndpoint() is null || CanView(access.User)))
+                .RequireAssertion(access => access.Resource switch
+                {
+                    HttpContext context => context.GetEndpoint() is null || CanView(access.User),
+
+                    // SignalR applies this policy to hub methods too, and monitors may use the hubs.
+                    HubInvocationContext => CanMonitor(access.User),
+                    _ => false,
+                })
                 .Build();
         });
         services.AddCascadingAuthenticationState();

@@ -30,7 +30,8 @@ internal sealed class DownloadRegistry(TimeProvider time)
             }
 
             _unclaimed[download.Id] = download;
-            await Task.WhenAny(download.Outcome, download.StopRequest, Task.Delay(RequestTimeout, time));
+            Task ended = Task.WhenAny(download.Outcome, download.StopRequest);
+            await ended.WaitAsync(RequestTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (Claim(download.Id) is null)
             {
                 return await download.Outcome;

@@ -58,9 +58,9 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("shell") { Description = "The shell." }.AcceptOnlyFromAmong([.. Scripts.Keys]);
         var command = new CommandWithHelpFooter("completion", "Prints a tab-completion script for a shell.", HelpFooter) { shell };
-        command.SetAction(async (parsed, _) =>
+        command.SetAction(async (parsed, cancellationToken) =>
         {
-            await set.Terminal.Out.WriteLineAsync(Scripts[parsed.GetValue(shell)!].ReplaceLineEndings("\n"));
+            await set.Terminal.Out.WriteLineAsync(Scripts[parsed.GetValue(shell)!].ReplaceLineEndings("\n"), cancellationToken);
             return ExitCodes.Success;
         });
         return command;

@@ -80,7 +80,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
         new(new PeerFailure(PeerFailureKind.Unreachable, cause.Message), isUnexpectedPeer: true, inner: cause);
 
     private static LinkRejectedException RejectCertificate(string peerId, string host, Exception cause) =>
-        CreateTlsRejection(new($"The TLS certificate of {peerId} at {host} was rejected: {cause.Message}", cause));
+        CreateTlsRejection(new($"The TLS certificate of {peerId} at {host} was rejected: {cause.GetBaseException().Message}", cause));
 
     private async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {

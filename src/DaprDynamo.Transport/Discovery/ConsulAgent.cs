@@ -173,8 +173,8 @@ public sealed class ConsulAgent : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            // For a TLS failure, report the inner exception, because the outer message only says "see inner exception".
-            var cause = failure.HttpRequestError == HttpRequestError.SecureConnectionError ? failure.InnerException ?? failure : failure;
+            // For a TLS failure, report the innermost exception, because the others only say "see inner exception".
+            var cause = failure.HttpRequestError == HttpRequestError.SecureConnectionError ? failure.GetBaseException() : failure;
             throw new ConsulException($"Consul at {DisplayAddress} cannot be reached: {cause.Message}", failure);
         }
         catch (OperationCanceledException failure) when (!cancellationToken.IsCancellationRequested)

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Xml.Linq;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Caching;

@@ -1,6 +1,6 @@
+using System.Net.Sockets;
 using System.Text;
 using DaprDynamo.TestKit.InProcess;
-using DaprDynamo.TestKit.Wire;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Node;
@@ -13,12 +13,16 @@ public sealed class AbortedUploadTests
         await using var node = await TestNode.StartAsync();
         for (var upload = 0; upload < 20; upload++)
         {
-            using var connection = await WireConnection.OpenAsync(node.Address, CancellationToken.None);
-            await connection.SendAsync(
-                Encoding.ASCII.GetBytes(
-                    "POST /v1/cart HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                    + "Content-Length: 100000\r\n\r\n{\"value\":\""),
-                CancellationToken.None);
+            using var connection = new TcpClient();
+            await connection.ConnectAsync(node.Address.Host, node.Address.Port);
+            var stream = connection.GetStream();
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(
+                "POST /v1/cart HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                + "Content-Length: 100000\r\nExpect: 100-continue\r\n\r\n"));
+
+            // Kestrel drops a request whose client has already gone, so wait until the node reads the body.
+            await stream.ReadExactlyAsync(new byte["HTTP/1.1 100 Continue\r\n\r\n".Length]).AsTask().WaitAsync(TestTimeout.Max);
+            await stream.WriteAsync("{\"value\":\""u8.ToArray());
         }
 
         await Poll.UntilAsync(() => node.Output(400).Split("POST /v1/{key} responded ").Length > 20, () => node.Output(400));

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Client;

@@ -34,7 +34,7 @@ public sealed class CrossOriginGuardTests(SharedHosts hosts) : IClassFixture<Sha
 
         Assert.Equal(
             (HttpStatusCode.Forbidden, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType?.MediaType));
-        var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        var problem = JsonElement.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal(ProblemTypes.Forbidden, problem.GetProperty("type").GetString());
     }
 
@@ -114,7 +114,7 @@ public sealed class CrossOriginGuardTests(SharedHosts hosts) : IClassFixture<Sha
     }
 
     private static async Task<string?> TypeOfAsync(HttpResponseMessage response) =>
-        JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("type").GetString();
+        JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("type").GetString();
 
     private static async Task<HttpResponseMessage> SendAsync(TestNode node, string method, string path, string header, string value)
     {

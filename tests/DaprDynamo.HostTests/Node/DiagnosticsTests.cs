@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Peers;

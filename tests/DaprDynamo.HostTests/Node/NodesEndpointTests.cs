@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;

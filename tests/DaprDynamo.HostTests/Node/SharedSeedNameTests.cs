@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.InProcess;

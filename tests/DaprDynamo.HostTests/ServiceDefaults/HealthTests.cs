@@ -14,7 +14,7 @@ public sealed class HealthTests
     private static async Task<(HttpResponseMessage Response, JsonElement Body)> ProbeAsync(TestHost host, string path)
     {
         var response = await host.Client.GetAsync(new Uri(path, UriKind.Relative));
-        return (response, JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement);
+        return (response, JsonElement.Parse(await response.Content.ReadAsStringAsync()));
     }
 
     private static Task<TestHost> StartAsync(Action<IHealthChecksBuilder>? checks = null, Action<WebApplication>? map = null) =>

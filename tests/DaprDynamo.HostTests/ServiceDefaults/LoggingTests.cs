@@ -87,7 +87,7 @@ public sealed class LoggingTests
         }
 
         var log = await File.ReadAllTextAsync(file);
-        var lines = log.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement).ToList();
+        var lines = log.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line)).ToList();
         var line = Assert.Single(lines, line => line.GetProperty("@mt").GetString() == "kept {Count} hints for {Owner}");
         Assert.Equal(3, line.GetProperty("Count").GetInt32());
         Assert.Equal(("node-1", "test-cluster", "abc"), (Text(line, "NodeId"), Text(line, "Cluster"), Text(line, "CorrelationId")));
@@ -112,7 +112,7 @@ public sealed class LoggingTests
         Assert.All(seq.All, batch => Assert.Equal("key12", batch.SeqApiKey));
         Assert.InRange(seq.All.Count, 2, requests / 10);
         var events = seq.All.SelectMany(batch => batch.Body.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-            .Select(line => JsonDocument.Parse(line).RootElement)
+            .Select(line => JsonElement.Parse(line))
             .ToList();
         Assert.Equal(requests, events.Count(line => line.GetProperty("@mt").GetString() == "kept {Count} hints for {Owner}"));
         Assert.All(seq.All, batch => Assert.DoesNotContain("secret", batch.Body, StringComparison.Ordinal));

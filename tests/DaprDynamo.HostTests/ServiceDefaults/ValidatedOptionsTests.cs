@@ -51,7 +51,7 @@ public sealed class ValidatedOptionsTests
             .Build());
         services.AddValidatedOptions<NodeOptions>("Node");
         using var provider = services.BuildServiceProvider();
-        provider.GetRequiredService<IStartupValidator>().Validate();
+        provider.GetRequiredService<IAsyncStartupValidator>().ValidateAsync().GetAwaiter().GetResult();
         return provider.GetRequiredService<IOptions<NodeOptions>>().Value;
     }
 

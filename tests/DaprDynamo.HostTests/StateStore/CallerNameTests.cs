@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.Admin;

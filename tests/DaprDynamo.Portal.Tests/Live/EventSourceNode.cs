@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Configuration;

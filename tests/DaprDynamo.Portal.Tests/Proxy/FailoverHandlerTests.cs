@@ -313,7 +313,7 @@ public sealed class FailoverHandlerTests
     private static async Task AssertProblemAsync(Problem problem, HttpResponseMessage response)
     {
         Assert.Equal((problem.Status, Problem.ContentType), ((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType));
-        var body = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        var body = JsonElement.Parse(await response.Content.ReadAsStringAsync());
         Assert.StartsWith(problem.Detail, body.GetProperty("detail").GetString(), StringComparison.Ordinal);
         Assert.Equal(problem.Status >= 500 && problem != Problem.Stopping, body.TryGetProperty("unresponsive", out _));
     }

@@ -10,11 +10,11 @@ namespace DaprDynamo.UnitTests.Architecture;
 public sealed class PackageFloorTests
 {
     [Theory]
-    [InlineData("Contracts", "net10.0")]
-    [InlineData("Testing", "net10.0")]
+    [InlineData("Contracts", "net11.0")]
+    [InlineData("Testing", "net11.0")]
     [InlineData("Contracts", "net8.0", "Microsoft.Bcl.Memory 9.0.14", "System.Text.Json 9.0.0")]
     [InlineData(
-        "Client", "net10.0", "Microsoft.AspNetCore.DataProtection 8.0.31",
+        "Client", "net11.0", "Microsoft.AspNetCore.DataProtection 8.0.31",
         "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Configuration.Json 8.0.1",
         "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
         "Microsoft.Extensions.Hosting.Abstractions 8.0.1", "Microsoft.Extensions.Http 8.0.0",

@@ -28,6 +28,9 @@ public sealed class BlockingConnectionsTests
             Proxy = new WebProxy(),
             RequestHeaderEncodingSelector = static (_, _) => null,
             ResponseHeaderEncodingSelector = static (_, _) => null,
+#pragma warning disable SYSLIB5008 // An application may use the experimental setting.
+            ShouldEvictConnection = static (_, _) => Task.FromResult(false),
+#pragma warning restore SYSLIB5008
         };
         var settings = typeof(SocketsHttpHandler).GetProperties()
             .Where(static setting => setting.CanWrite && !LaterProtocols.Any(setting.Name.Contains))

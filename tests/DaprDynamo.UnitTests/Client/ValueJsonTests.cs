@@ -29,7 +29,7 @@ public sealed partial class ValueJsonTests
         added.AddJsonContext(Generated.Default);
 
         Assert.Equal([Generated.Default, Other.Default], options.Json!.TypeInfoResolverChain);
-        Assert.Same(Generated.Default, added.Json!.GetTypeInfo(typeof(Order)).OriginatingResolver);
+        Assert.Same(Generated.Default, added.Json!.GetTypeInfo<Order>().OriginatingResolver);
         Assert.Equal("""{"customer":"Анна","total":17}""", Write(new Order("Анна", 17), added.Json));
         Assert.Equal(17, Read<Order>("""{"total":"17"}""", added.Json).Total);
     }

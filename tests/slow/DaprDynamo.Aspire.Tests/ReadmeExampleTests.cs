@@ -7,19 +7,20 @@ using Xunit;
 namespace DaprDynamo.Aspire.Tests;
 
 /// <summary>The app host example of the package's README. <c>CSharpExampleTests</c> checks that this copy is up to date.</summary>
-public sealed class ReadmeExampleTests
+public sealed class ReadmeExampleTests : IDisposable
 {
+    private readonly TempFolder _folder = new();
+
     [Fact]
     public async Task App_host_example_gives_the_project_a_connection_string()
     {
-        // Use publish mode, because run mode would create a data volume in the user's application data folder.
-        var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
+        var builder = CreateAppHost();
 
         var store = builder.AddDaprDynamo("store").WithNodes(3).WithDataVolume();
 
-        builder.AddProject<Projects.Shop>("shop").WithReference(store).WaitFor(store);
+        builder.AddDotnetProject("shop", "../Shop").WithReference(store).WaitFor(store);
 
-        var shop = Assert.Single(builder.Resources.OfType<ProjectResource>());
+        var shop = Assert.Single(builder.Resources, resource => resource.Name == "shop");
         var environment = new EnvironmentCallbackContext(builder.ExecutionContext, shop);
         foreach (var annotation in shop.Annotations.OfType<EnvironmentCallbackAnnotation>())
         {
@@ -32,12 +33,12 @@ public sealed class ReadmeExampleTests
     [Fact]
     public void Published_client_has_a_connection_string_parameter_of_its_own()
     {
-        var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
+        var builder = CreateAppHost();
 
         var store = builder.AddDaprDynamo("store");
         var carts = store.AddClient("carts").WithWrite("cart/").WithRead("catalog/");
 
-        builder.AddProject<Projects.Shop>("shop").WithReference(carts).WaitFor(store);
+        builder.AddDotnetProject("shop", "../Shop").WithReference(carts).WaitFor(store);
 
         Assert.Equal("{carts-connection.value}", carts.Resource.ConnectionStringExpression.ValueExpression);
     }
@@ -61,7 +62,7 @@ public sealed class ReadmeExampleTests
     [Fact]
     public void State_store_example_makes_the_sidecar_wait_and_publishes_no_state_store()
     {
-        var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
+        var builder = CreateAppHost();
 
         var state = builder.AddDaprDynamo("store").AddStateStore("statestore");
 
@@ -73,14 +74,19 @@ public sealed class ReadmeExampleTests
         Assert.Same(state.Resource, Assert.Single(shop.Annotations.OfType<WaitAnnotation>()).Resource);
     }
 
-    /// <summary>Imitates the class that Aspire's SDK generates for an app host's project references.</summary>
-    private static class Projects
-    {
-        internal sealed class Shop : IProjectMetadata
-        {
-            public string ProjectPath => Path.Combine(Programs.RepositoryRoot, "src", "DaprDynamo.Node", "DaprDynamo.Node.csproj");
+    public void Dispose() => _folder.Dispose();
 
-            public LaunchSettings LaunchSettings { get; } = new();
-        }
+    /// <summary>Creates an app host beside a project named Shop.</summary>
+    private IDistributedApplicationBuilder CreateAppHost()
+    {
+        var shop = Directory.CreateDirectory(Path.Combine(_folder.Path, "Shop"));
+        File.WriteAllText(Path.Combine(shop.FullName, "Shop.csproj"), """<Project Sdk="Microsoft.NET.Sdk" />""");
+
+        // Use publish mode, because run mode would create a data volume in the user's application data folder.
+        return DistributedApplication.CreateBuilder(new DistributedApplicationOptions
+        {
+            Args = ["--publisher", "manifest", "--output-path", "unused"],
+            ProjectDirectory = Directory.CreateDirectory(Path.Combine(_folder.Path, "AppHost")).FullName,
+        });
     }
 }

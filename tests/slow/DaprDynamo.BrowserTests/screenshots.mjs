@@ -10,7 +10,7 @@ import { createRequire } from "node:module";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-const { chromium } = createRequire(import.meta.url)("./bin/Debug/net10.0/.playwright/package");
+const { chromium } = createRequire(import.meta.url)("./bin/Debug/net11.0/.playwright/package");
 const [port = 5080, seconds = 120] = process.argv.slice(2).map(Number);
 const nodeCount = 5;
 const keyCount = 2000;

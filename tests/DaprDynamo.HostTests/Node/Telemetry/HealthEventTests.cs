@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.TestKit.InProcess;

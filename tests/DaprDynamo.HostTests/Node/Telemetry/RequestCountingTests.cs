@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Telemetry;

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Net.Http.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;

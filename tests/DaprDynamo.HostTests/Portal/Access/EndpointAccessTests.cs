@@ -40,7 +40,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /connection-check, POST /not-found, POST /sign-in
             stranger, viewer, operator, other page
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
-                GET /sign-in, GET /{**path:file}, HEAD /{**path:file}, files
+                GET /sign-in, GET /{**path:file}, HEAD /not-found, HEAD /sign-in
+                HEAD /{**path:file}, files
             stranger, viewer, operator, other page, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             viewer, operator
@@ -49,7 +50,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /cluster/{NodeId}, POST /events, POST /hubs/cluster/negotiate, POST /keys
                 POST /keys/import-export, POST /metrics, POST /sign-out, POST /traces
                 POST /traces/{TraceId}, POST /workflows, POST /workflows/instance, socket /_blazor
-                socket /hubs/cluster
+                socket /_blazor/refresh, socket /hubs/cluster
             viewer, operator, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts
@@ -57,7 +58,10 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
                 GET /keys/import-export, GET /metrics, GET /openapi/{documentName}.json, GET /traces
                 GET /traces/{TraceId}, GET /v1, GET /v1/{key}, GET /workflows
-                GET /workflows/instance
+                GET /workflows/instance, HEAD /, HEAD /api, HEAD /charts
+                HEAD /cluster, HEAD /cluster/actions/restart, HEAD /cluster/{NodeId}, HEAD /events
+                HEAD /keys, HEAD /keys/import-export, HEAD /traces, HEAD /traces/{TraceId}
+                HEAD /workflows, HEAD /workflows/instance
             """,
             await probe.ReadTableAsync(
                 portal.Host,
@@ -92,16 +96,18 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             monitor, viewer, operator
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /charts, GET /cluster, GET /cluster/{NodeId}, GET /events
-                GET /hubs/cluster/negotiate, POST /, POST /_blazor/disconnect, POST /_blazor/initializers
-                POST /_blazor/negotiate, POST /charts, POST /cluster, POST /cluster/{NodeId}
-                POST /events, POST /hubs/cluster/negotiate, POST /sign-out, socket /_blazor
-                socket /hubs/cluster
+                GET /hubs/cluster/negotiate, HEAD /, HEAD /charts, HEAD /cluster
+                HEAD /cluster/{NodeId}, HEAD /events, POST /, POST /_blazor/disconnect
+                POST /_blazor/initializers, POST /_blazor/negotiate, POST /charts, POST /cluster
+                POST /cluster/{NodeId}, POST /events, POST /hubs/cluster/negotiate, POST /sign-out
+                socket /_blazor, socket /_blazor/refresh, socket /hubs/cluster
             operator
                 GET /admin/tokens, POST /backups/changes, POST /v1, POST /v1/{key}
             stranger, monitor, viewer, operator
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
-                GET /sign-in, GET /sign-in/oidc, GET /{**path:file}, HEAD /{**path:file}
-                POST /connection-check, POST /not-found, POST /sign-in, files
+                GET /sign-in, GET /sign-in/oidc, GET /{**path:file}, HEAD /not-found
+                HEAD /sign-in, HEAD /{**path:file}, POST /connection-check, POST /not-found
+                POST /sign-in, files
             stranger, monitor, viewer, operator, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             viewer, operator
@@ -109,6 +115,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /docs/{documentName?}, GET /downloads/{id}, GET /keys, GET /keys/import-export
                 GET /metrics, GET /openapi/{documentName}.json, GET /traces, GET /traces/{TraceId}
                 GET /v1, GET /v1/{key}, GET /workflows, GET /workflows/instance
+                HEAD /api, HEAD /cluster/actions/restart, HEAD /keys, HEAD /keys/import-export
+                HEAD /traces, HEAD /traces/{TraceId}, HEAD /workflows, HEAD /workflows/instance
                 POST /api, POST /cluster/actions/restart, POST /keys, POST /keys/import-export
                 POST /metrics, POST /traces, POST /traces/{TraceId}, POST /workflows
                 POST /workflows/instance
@@ -134,7 +142,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /cluster/{NodeId}, POST /connection-check, POST /events, POST /hubs/cluster/negotiate
                 POST /keys, POST /keys/import-export, POST /metrics, POST /not-found
                 POST /sign-in, POST /sign-out, POST /traces, POST /traces/{TraceId}
-                POST /workflows, POST /workflows/instance, socket /_blazor, socket /hubs/cluster
+                POST /workflows, POST /workflows/instance, socket /_blazor, socket /_blazor/refresh
+                socket /hubs/cluster
             user, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /_framework/opaque-redirect, GET /admin/tokens, GET /api, GET /audit.csv
@@ -142,7 +151,11 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
                 GET /keys/import-export, GET /metrics, GET /not-found, GET /sign-in
                 GET /traces, GET /traces/{TraceId}, GET /workflows, GET /workflows/instance
-                GET /{**path:file}, HEAD /{**path:file}, files
+                GET /{**path:file}, HEAD /, HEAD /api, HEAD /charts
+                HEAD /cluster, HEAD /cluster/actions/restart, HEAD /cluster/{NodeId}, HEAD /events
+                HEAD /keys, HEAD /keys/import-export, HEAD /not-found, HEAD /sign-in
+                HEAD /traces, HEAD /traces/{TraceId}, HEAD /workflows, HEAD /workflows/instance
+                HEAD /{**path:file}, files
             user, other page, other name, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             user, other page, sidecar

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Reflection;
 using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Portal;

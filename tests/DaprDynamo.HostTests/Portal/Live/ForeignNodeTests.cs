@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.InProcess;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Portal.Access;
 using DaprDynamo.HttpApi.Requests;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Hosting;

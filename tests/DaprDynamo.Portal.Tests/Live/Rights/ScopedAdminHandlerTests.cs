@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Keys;

@@ -46,7 +46,7 @@ public class ConsulRegistrationTests
         await Poll.UntilAsync(() => consul.Count("PUT") > 0, () => consul.ToString());
         await registration.StopAsync(CancellationToken.None);
 
-        var payload = JsonDocument.Parse(consul.Sent[0].Body).RootElement;
+        var payload = JsonElement.Parse(consul.Sent[0].Body);
         Assert.Equal(
             ("node-1", "10.0.0.1", 5081),
             (payload.GetProperty("Name").GetString(), payload.GetProperty("Address").GetString(), payload.GetProperty("Port").GetInt32()));

@@ -29,7 +29,7 @@ public sealed class NativeImageTests : IDisposable
         var root = Directory.CreateDirectory(Path.Combine(_folder.Path, "root")).FullName;
         var configuration = (await registry.UnpackAsync(name, PortalHost.Version, root, isMultiArch: false))["config"]!;
 
-        Assert.Contains("/runtime-deps:10.0-noble-chiseled", baseImage, StringComparison.Ordinal);
+        Assert.Contains("/runtime-deps:11.0-resolute-chiseled", baseImage, StringComparison.Ordinal);
         Assert.Equal("1654", (string?)configuration["User"]);
         Assert.Empty(Directory.GetFiles(root, "*.dll", SearchOption.AllDirectories));
         var entryPoint = (string)Assert.Single(configuration["Entrypoint"]!.AsArray())!;

@@ -101,7 +101,7 @@ public sealed class PackageTests(BrowserFixture browser, PackedSolution solution
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "AppHost.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <InvariantGlobalization>true</InvariantGlobalization>
                 <EnableDefaultItems>false</EnableDefaultItems>

@@ -3,10 +3,7 @@ using Xunit;
 
 namespace DaprDynamo.BrowserTests.Packaging;
 
-/// <summary>
-/// Runs the published tool on .NET for Windows, in a Wine prefix of its own. The test's output folder would not do, because CI precompiles
-/// its assemblies for Linux.
-/// </summary>
+/// <summary>Publishes the tool together with the .NET runtime for Windows, and runs it in a Wine prefix of its own.</summary>
 public sealed class WineFixture : IAsyncLifetime, IDisposable
 {
     private const string Project = "DaprDynamo.LocalCluster";
@@ -25,10 +22,11 @@ public sealed class WineFixture : IAsyncLifetime, IDisposable
     /// <param name="script">A bash command in which <c>"$@"</c> stands for the tool and its arguments.</param>
     internal async Task<ChildProcess> StartToolAsync(TempFolder folder, string[] arguments, string script = "exec \"$@\"")
     {
-        var dotnet = Needs.DotnetUnderWine();
+        Needs.Linux("Wine");
+        Needs.Program("wine");
         _preparation ??= PrepareAsync();
         var tool = await _preparation;
-        return StartShell($"{arguments[0]} under Wine", folder, script, ["wine", dotnet, ToWindowsPath(tool), .. arguments]);
+        return StartShell($"{arguments[0]} under Wine", folder, script, ["wine", ToWindowsPath(tool), .. arguments]);
     }
 
     /// <summary>Searches the Windows user's profile, which includes the temporary folder.</summary>
@@ -52,7 +50,8 @@ public sealed class WineFixture : IAsyncLifetime, IDisposable
         if (string.IsNullOrEmpty(published))
         {
             using var tree = new CleanTree();
-            published = Path.GetDirectoryName(await tree.PublishAsync(Project, _folder))!;
+            published = Path.Combine(_folder.Path, Project);
+            await tree.DotnetAsync("publish", $"src/{Project}", "--runtime", "win-x64", "--self-contained", "--output", published);
         }
 
         // Wine's services keep the output of the program that starts them open, so they start here, with a file, and stay between tests.
@@ -60,7 +59,7 @@ public sealed class WineFixture : IAsyncLifetime, IDisposable
         Directory.CreateDirectory(Prefix);
         await RunShellAsync(
             "{ wineserver -p300 && WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' wine wineboot; } &>log || { cat log; false; }");
-        return Path.GetFullPath(Path.Combine(published, $"{Project}.dll"));
+        return Path.GetFullPath(Path.Combine(published, $"{Project}.exe"));
     }
 
     private async Task RunShellAsync(string script)

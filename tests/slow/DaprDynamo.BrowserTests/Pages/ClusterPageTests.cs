@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.TestKit.Processes;

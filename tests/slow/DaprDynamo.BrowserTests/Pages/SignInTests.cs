@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.TestKit.Processes;

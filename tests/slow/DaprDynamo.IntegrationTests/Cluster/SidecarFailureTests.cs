@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.IntegrationTests.PublicApi;
 using DaprDynamo.TestKit.Processes;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.TestKit.Processes;

@@ -47,7 +47,7 @@ public sealed class LauncherTests : IDisposable
                 <Project Sdk="Microsoft.NET.Sdk">
                   <PropertyGroup>
                     <OutputType>Exe</OutputType>
-                    <TargetFramework>net10.0</TargetFramework>
+                    <TargetFramework>net11.0</TargetFramework>
                   </PropertyGroup>
                   <Target Name="RejectConcurrentBuild" BeforeTargets="BeforeBuild">
                     <Error Condition="Exists('building')" Text="Another build is in progress." />

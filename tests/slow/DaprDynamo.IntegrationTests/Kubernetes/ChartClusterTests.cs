@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;

@@ -72,8 +72,9 @@ public sealed class ClientPackageTests : IDisposable
     [Theory]
     [InlineData(8, "8.0.0")]
     [InlineData(8, "8.0.1")]
-    [InlineData(10, "8.0.1")]
     [InlineData(10, "10.0.0")]
+    [InlineData(11, "8.0.1")]
+    [InlineData(11, "11.0.0")]
     public async Task Client_package_works_beside_older_packages(int dotnet, string httpVersion)
     {
         var packages = await PackAsync();
@@ -95,8 +96,8 @@ public sealed class ClientPackageTests : IDisposable
                 <RestorePackagesPath>{Path.Combine(_folder.Path, "restored")}</RestorePackagesPath>
                 <RestoreFallbackFolders>{GlobalPackagesFolder}</RestoreFallbackFolders>
               </PropertyGroup>
-              <!-- Self-contained, because the machine may not have the .NET 8 runtime. -->
-              <PropertyGroup Condition="'$(TargetFramework)' == 'net8.0'">
+              <!-- Self-contained, because the machine may not have an earlier runtime. -->
+              <PropertyGroup Condition="'$(TargetFramework)' != 'net11.0'">
                 <RuntimeIdentifier>{RuntimeInformation.RuntimeIdentifier}</RuntimeIdentifier>
                 <SelfContained>true</SelfContained>
               </PropertyGroup>

@@ -105,7 +105,7 @@ public sealed class TestingPackageTests : IDisposable
         Write("Directory.Build.props", $"""
             <Project>
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -138,8 +138,8 @@ public sealed class TestingPackageTests : IDisposable
               <ItemGroup>
                 <ProjectReference Include="../Shop/Shop.csproj" />
                 <PackageReference Include="DaprDynamo.Testing" Version="*-*" />
-                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="10.0.0" />
-                <PackageReference Include="Microsoft.Extensions.Http" Version="10.0.0" />
+                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="11.0.0" />
+                <PackageReference Include="Microsoft.Extensions.Http" Version="11.0.0" />
                 <PackageReference Include="Microsoft.NET.Test.Sdk" Version="18.11.0" />
                 <PackageReference Include="xunit" Version="2.9.3" />
                 <PackageReference Include="xunit.runner.visualstudio" Version="4.0.1" />

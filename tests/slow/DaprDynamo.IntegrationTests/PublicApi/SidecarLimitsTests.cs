@@ -44,7 +44,7 @@ public sealed class SidecarLimitsTests
 
         Assert.Equal($"{MaxBodySizeBytes}", await accepted.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.InternalServerError, rejected.StatusCode);
-        var error = JsonDocument.Parse(await rejected.Content.ReadAsStringAsync()).RootElement;
+        var error = JsonElement.Parse(await rejected.Content.ReadAsStringAsync());
         Assert.Equal("ERR_DIRECT_INVOKE", error.GetProperty("errorCode").GetString());
         Assert.Contains("stream too large", error.GetProperty("message").GetString(), StringComparison.Ordinal);
     }

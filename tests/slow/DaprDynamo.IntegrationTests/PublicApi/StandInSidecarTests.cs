@@ -55,7 +55,7 @@ public sealed class StandInSidecarTests(SidecarApi api)
         Needs.Consul();
         using var response = await api.Cluster.Http.GetAsync(new Uri(api.Cluster.Nodes[0].Sidecar!.HttpAddress, "/v1.0/metadata"));
 
-        Assert.Equal("node-1", JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("id").GetString());
+        Assert.Equal("node-1", JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("id").GetString());
     }
 
     [Theory]
@@ -84,7 +84,7 @@ public sealed class StandInSidecarTests(SidecarApi api)
             async () =>
             {
                 seen = await api.Cluster.Sidecars!.Consul.HealthOfAsync(node.Id);
-                var entry = Assert.Single(JsonDocument.Parse(seen).RootElement.EnumerateArray());
+                var entry = Assert.Single(JsonElement.Parse(seen).EnumerateArray());
                 Assert.Equal(node.PeerPort, entry.GetProperty("Service").GetProperty("Port").GetInt32());
                 var checks = entry.GetProperty("Checks").EnumerateArray()
                     .ToDictionary(check => check.GetProperty("CheckID").GetString()!, check => check.GetProperty("Status").GetString());
@@ -97,6 +97,6 @@ public sealed class StandInSidecarTests(SidecarApi api)
     {
         using var response = await api.Cluster.Http.GetAsync(
             new Uri(api.Cluster.Nodes[0].Sidecar!.HttpAddress, $"/v1.0/invoke/{appId}/method/v1/x"));
-        return (response.StatusCode, JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.Clone());
+        return (response.StatusCode, JsonElement.Parse(await response.Content.ReadAsStringAsync()));
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 

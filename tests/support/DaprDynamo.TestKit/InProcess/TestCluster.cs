@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node;
 using DaprDynamo.TestKit.Processes;

@@ -131,17 +131,6 @@ public static class Needs
         }
     }
 
-    /// <summary>Returns the path of the <c>dotnet.exe</c> for Wine, or skips the test if either is not installed.</summary>
-    public static string DotnetUnderWine()
-    {
-        Linux("Wine");
-        Program("wine");
-        var path = Environment.GetEnvironmentVariable("DYNAMO_TEST_WINDOWS_DOTNET");
-        return File.Exists(path)
-            ? Path.GetFullPath(path)
-            : throw Missing("DYNAMO_TEST_WINDOWS_DOTNET names no dotnet.exe. conda-forge has it in the win-64 package dotnet-aspnetcore.");
-    }
-
     /// <summary>Skips the test if promtool is not installed.</summary>
     public static void Promtool()
     {

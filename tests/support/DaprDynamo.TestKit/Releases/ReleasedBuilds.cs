@@ -68,8 +68,8 @@ public static class ReleasedBuilds
         await RunAsync(Needs.Program("git"), ["-C", Programs.RepositoryRoot, "archive", "--output", archive, release.Commit], work);
         await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
 
-        // Disable analyzers and warnings as errors, because a newer SDK may warn about the old code.
-        string[] options = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "--disable-build-servers"];
+        // A newer SDK may warn about the old code, and the machine may lack the runtime that it targets.
+        string[] options = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major", "--disable-build-servers"];
         await RunAsync("dotnet", ["publish", Path.Combine(source, "src", project), "--output", output, .. options], work);
     }
 
