@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using DaprDynamo.Contracts.Connections;
 using Grpc.Net.Client;
@@ -24,10 +25,36 @@ public static class DirectHandler
         ActivityHeadersPropagator = null,
     };
 
+    /// <summary>
+    /// Creates a handler for one request. It reports no metrics, because .NET 11 keeps the instruments of every handler for the life of
+    /// the process, and each scrape visits them all.
+    /// </summary>
+    public static SocketsHttpHandler CreateShortLived()
+    {
+        var handler = Create();
+        handler.MeterFactory = new ClosedMeters();
+        return handler;
+    }
+
     /// <summary>Creates the options of a gRPC channel to the sidecar, whose default host is <c>localhost</c>.</summary>
     internal static GrpcChannelOptions CreateChannelOptions() => new()
     {
         HttpHandler = new SocketsHttpHandler { ConnectCallback = HappyEyeballs.ConnectCallback, EnableMultipleHttp2Connections = true },
         DisposeHttpClient = true,
     };
+
+    /// <summary>Creates disposed meters, which publish no instruments.</summary>
+    private sealed class ClosedMeters : IMeterFactory
+    {
+        public Meter Create(MeterOptions options)
+        {
+            var meter = new Meter(options);
+            meter.Dispose();
+            return meter;
+        }
+
+        public void Dispose()
+        {
+        }
+    }
 }

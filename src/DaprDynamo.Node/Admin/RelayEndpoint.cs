@@ -80,7 +80,7 @@ internal sealed class RelayEndpoint(
     private async Task<RelayedResponse> SendAsync(HttpContext context, Uri target)
     {
         // A handler cannot change its CAs after its first request, so each request has its own.
-        using var direct = DirectHandler.Create();
+        using var direct = DirectHandler.CreateShortLived();
         direct.SslOptions = new() { CertificateChainPolicy = tls.NewChainPolicy() };
         using var handler = options.Transport == TransportKind.Dapr
             ? Invocation.CreateHandler(services.GetRequiredService<DaprSettings>(), direct)

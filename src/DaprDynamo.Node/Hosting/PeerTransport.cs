@@ -183,7 +183,7 @@ internal static class PeerTransport
         var transport = provider.GetRequiredService<TransportOptions>();
         if (provider.GetRequiredService<NodeOptions>().Transport != TransportKind.Dapr)
         {
-            return new TcpCarrier(DirectHandler.Create, transport, provider.GetRequiredService<PeerTls>());
+            return new TcpCarrier(DirectHandler.CreateShortLived, transport, provider.GetRequiredService<PeerTls>());
         }
 
         var sidecar = provider.GetRequiredService<DaprSettings>();
