@@ -81,6 +81,9 @@ public static class PortalHost
             ApplicationName = typeof(PortalHost).Assembly.GetName().Name,
             ContentRootPath = AppContext.BaseDirectory,
         });
+
+        // RequestGuard checks origins. The framework's own check knows neither AllowedOrigins nor proxies, and makes forms fail with 500.
+        builder.WebHost.UseSetting("DisableCsrfProtection", "true");
         StaticAssetCheck.ServeAssetsFromSourceTree(builder.WebHost);
         var assetManifest = Path.Combine(AppContext.BaseDirectory, $"{builder.Environment.ApplicationName}.staticwebassets.endpoints.json");
         StaticAssetCheck.Verify(assetManifest, builder.Environment.WebRootFileProvider);

@@ -31,6 +31,18 @@ public sealed class SignInFormTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Sign_in_works_from_an_allowed_origin()
+    {
+        await using var portal = await PortalUnderTest.StartAsync([.. WithTokens, "--AllowedOrigins=http://portal.example"]);
+        portal.Http.DefaultRequestHeaders.Add("Origin", "http://portal.example");
+
+        using var signedIn = await portal.SignInAsync("operators-secret", "/sign-in?returnUrl=%2Fkeys");
+
+        Assert.Equal((HttpStatusCode.Redirect, "/keys"), (signedIn.StatusCode, signedIn.Headers.Location?.OriginalString));
+    }
+
+    [Fact]
     public async Task Sign_in_does_not_redirect_to_another_host()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
