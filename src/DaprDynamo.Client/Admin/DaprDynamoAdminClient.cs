@@ -284,7 +284,8 @@ public sealed class DaprDynamoAdminClient : IDisposable
         }
         catch (Exception failure) when (ConnectionFailures.Includes(failure))
         {
-            throw new DaprDynamoUnavailableException($"{node.Name} cannot be reached.", cause: failure);
+            var message = $"{node.Name} cannot be reached. {ConnectionFailures.DescribeTlsFailure(failure)}";
+            throw new DaprDynamoUnavailableException(message.TrimEnd(), cause: failure);
         }
     }
 }

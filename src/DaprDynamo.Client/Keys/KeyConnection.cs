@@ -1,5 +1,6 @@
 using System.Net;
 using DaprDynamo.Client.Diagnostics;
+using DaprDynamo.Client.Errors;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
@@ -380,7 +381,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
                 $"did not respond within {timeoutMs} ms.",
             HttpRequestException { StatusCode: not null } =>
                 $"did not respond; a proxy or sidecar returned an error instead. {failure.Message}",
-            _ when isUndelivered => $"could not be reached: {failure.Message}",
+            _ when isUndelivered => $"could not be reached: {ConnectionFailures.DescribeTlsFailure(failure) ?? failure.Message}",
             _ => $"did not respond before the connection was lost: {failure.Message}",
         };
     }

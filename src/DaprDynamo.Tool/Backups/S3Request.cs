@@ -1,5 +1,6 @@
 using System.Xml;
 using Amazon.Runtime;
+using DaprDynamo.Client.Errors;
 
 namespace DaprDynamo.Tool.Backups;
 
@@ -44,7 +45,8 @@ internal static class S3Request
             catch (Exception failure) when (
                 failure is AmazonServiceException or AmazonClientException or HttpRequestException or TimeoutException or XmlException)
             {
-                throw new IOException($"The request to S3 failed: {failure.Message}", failure);
+                var cause = ConnectionFailures.DescribeTlsFailure(failure) ?? failure.Message;
+                throw new IOException($"The request to S3 failed: {cause}", failure);
             }
         }
 

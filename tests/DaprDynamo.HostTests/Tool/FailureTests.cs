@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Authentication;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.Tool.CommandLine;
@@ -60,6 +61,26 @@ public sealed class FailureTests
         Assert.Equal(
             new Failure("n1 cannot be reached. Start that node, or pass another node's URL with --address.", ExitCodes.Unavailable),
             Failure.FromException(error, isMutating: false));
+    }
+
+    [Fact]
+    public async Task Failed_TLS_handshake_is_reported_with_its_cause()
+    {
+        var cause = new AuthenticationException("See inner exception.", new AuthenticationException("UntrustedRoot"));
+        var failure = new HttpRequestException(HttpRequestError.SecureConnectionError, "See inner exception.", cause);
+        using var admin = new DaprDynamoAdminClient(new Handler(() => throw failure), null);
+
+        Task[] calls =
+        [
+            Client(() => throw failure).DeleteAsync("cart"),
+            admin.ReadMembersAsync(new NodeAddress("n1", new Uri("https://n1")), CancellationToken.None),
+        ];
+
+        foreach (var call in calls)
+        {
+            var error = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call);
+            Assert.Contains("UntrustedRoot", error.Message, StringComparison.Ordinal);
+        }
     }
 
     private static async Task<int> ExitCodeAsync(Task call) =>
