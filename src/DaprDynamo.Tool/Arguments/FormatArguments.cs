@@ -6,14 +6,19 @@ namespace DaprDynamo.Tool.Arguments;
 /// <summary>Creates the options that describe the files of <c>import</c> and <c>export</c>.</summary>
 internal static class FormatArguments
 {
-    internal static Option<DataFormat?> CreateFormatOption(string description)
+    internal static Option<DataFormat?> CreateFormatOption(string description) => CreateChoiceOption(
+        "--format",
+        description,
+        ["jsonl", "json", "csv"],
+        text => DataFormats.FromExtension(text) ?? throw new FormatException($"'{text}' is not a format. Use jsonl, json or csv."));
+
+    /// <summary>Creates an option for an enum. Completion offers the choices instead of the enum's names, which may be invalid.</summary>
+    internal static Option<T?> CreateChoiceOption<T>(string name, string description, string[] choices, Func<string, T> parse)
+        where T : struct
     {
-        var option = CreateParsedOption<DataFormat?>(
-            "--format",
-            description,
-            "jsonl|json|csv",
-            text => DataFormats.FromExtension(text) ?? throw new FormatException($"'{text}' is not a format. Use jsonl, json or csv."));
-        option.CompletionSources.Add("jsonl", "json", "csv");
+        var option = CreateParsedOption<T?>(name, description, string.Join('|', choices), text => parse(text));
+        option.CompletionSources.Clear();
+        option.CompletionSources.Add(choices);
         return option;
     }
 

@@ -29,11 +29,11 @@ internal sealed class ImportArguments
             ImportOptionParser.ParseTypes);
     private readonly Option<IReadOnlyList<string>?> _columns =
         FormatArguments.CreateColumnsOption("For CSV: import only these columns, with this spelling. Default: all, as in the header.");
-    private readonly Option<DecimalMark?> _decimalMark = FormatArguments.CreateParsedOption<DecimalMark?>(
+    private readonly Option<DecimalMark?> _decimalMark = FormatArguments.CreateChoiceOption(
         "--decimal",
         "For CSV: the decimal mark of number columns, as in 1,234.5 or 1.234,5.",
-        "point|comma",
-        text => ImportOptionParser.ParseDecimalMark(text));
+        ["point", "comma"],
+        ImportOptionParser.ParseDecimalMark);
     private readonly Option<char?> _delimiter = FormatArguments.CreateParsedOption<char?>(
         "--delimiter",
         "For CSV: the character between cells, or 'tab'. Default: detected among comma, semicolon, tab and |.",

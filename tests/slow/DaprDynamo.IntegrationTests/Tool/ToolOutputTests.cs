@@ -26,6 +26,7 @@ public sealed class ToolOutputTests : IDisposable
     [Theory]
     [InlineData("daprdynamo re", "rebalance", "recover", "remove", "restore", "increment", "lost-records", "state-store", "--state-store")]
     [InlineData("daprdynamo put cart --if", "--if-match")]
+    [InlineData("daprdynamo export --format js", "json", "jsonl")]
     [InlineData("daprdynamo config set api", "api-token")]
     [InlineData("daprdynamo node --Dynamo:NodeI", "--Dynamo:NodeId")]
     public async Task Tool_suggests_tab_completions_to_shells(string line, params string[] expected) =>
