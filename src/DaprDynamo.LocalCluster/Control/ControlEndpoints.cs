@@ -19,7 +19,7 @@ internal static class ControlEndpoints
     {
         var control =
             routes.MapGroup(LocalControl.Path).AddEndpointFilter(RejectCrossOriginAsync)
-                .AddEndpointFilter(HandleExceptionsAsync).AllowAnonymous();
+                .AddEndpointFilter(HandleExceptionsAsync).AllowAnonymous().ExcludeFromDescription();
         control.MapGet("", async (CancellationToken cancellationToken) =>
             Results.Ok((await nodes.ReadNodeReportsAsync(cancellationToken)).Select(report => report.ToResponse())));
 
