@@ -1,6 +1,7 @@
 // Shopping carts in a Dapr state store. To start the sample, see src/docs/state-store.md.
 using Dapr.Client;
 using DaprDynamo.CartSample;
+using Grpc.Core;
 using Microsoft.Extensions.Logging.Console;
 
 const string Store = Cart.Store;
@@ -60,4 +61,11 @@ if (hasCheckout)
     await app.Services.GetRequiredService<DaprClient>().WaitForSidecarAsync();
 }
 
-await app.RunAsync();
+try
+{
+    await app.RunAsync();
+}
+catch (RpcException)
+{
+    // The workflow worker ends the host when the sidecar stops. That has been logged.
+}

@@ -73,9 +73,16 @@ internal sealed class LocalPortal : IAsyncDisposable
     /// <summary>Stops the portal and the control API, and deletes the temporary folder.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _host.StopAsync(CancellationToken.None);
-        await _host.DisposeAsync();
-        _temporaryFolder?.Delete(recursive: true);
+        try
+        {
+            // This throws if a background service has failed.
+            await _host.StopAsync(CancellationToken.None);
+        }
+        finally
+        {
+            await _host.DisposeAsync();
+            _temporaryFolder?.Delete(recursive: true);
+        }
     }
 
     /// <summary>

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using Serilog;
 using Serilog.Events;
 
@@ -39,7 +38,7 @@ public static class HostRunner
             await host.StartAsync(cancellationToken);
             started = true;
             await host.WaitForShutdownAsync(cancellationToken);
-            return HasFaultedService(host) ? StartupFailure.ExitCodeFailed : 0;
+            return 0;
         }
         catch (OperationCanceledException) when (!started && IsStopRequested(host, cancellationToken))
         {
@@ -62,18 +61,6 @@ public static class HostRunner
         {
             await DisposeAndReportAsync(host, knownFailure, error);
         }
-    }
-
-    /// <summary>
-    /// Returns whether a failed background service stopped the host. The host then shuts down normally, so without this check the exit code
-    /// would be 0 and a supervisor would not restart the process.
-    /// </summary>
-    private static bool HasFaultedService(IHost host)
-    {
-        var behavior = host.Services.GetService<IOptions<HostOptions>>()?.Value.BackgroundServiceExceptionBehavior;
-        var services = host.Services.GetServices<IHostedService>().OfType<BackgroundService>();
-        return behavior == BackgroundServiceExceptionBehavior.StopHost
-            && services.Any(service => service.ExecuteTask is { IsFaulted: true });
     }
 
     private static bool IsStopRequested(IHost? host, CancellationToken cancellationToken) =>

@@ -53,7 +53,7 @@ public sealed class CartRunFileTests : IDisposable
         Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.OK, HttpStatusCode.Conflict], responses);
         dapr.SendInterrupt();
         Assert.Equal(0, await dapr.WaitForExitAsync());
-        Assert.DoesNotMatch(@"   at Grpc\.|level=fatal|sidecar is not listening", dapr.Output.ToString());
+        Assert.False(Regex.IsMatch(dapr.Output.ToString(), @"   at Grpc\.|level=fatal|sidecar is not listening"), dapr.Output.ToString());
         Assert.False(File.Exists(Path.Combine(SocketsFolder, "daprdynamo.sock")));
     }
 
