@@ -32,8 +32,7 @@ internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineA
             parseResult.InvocationConfiguration.Output = to;
         }
 
-        // The library uses the executable's name, DaprDynamo.LocalCluster, but users type 'daprdynamo'.
-        to.WriteLine(text.ToString().Replace(RootCommand.ExecutableName, ToolName, StringComparison.Ordinal).TrimEnd());
+        to.WriteLine(text.ToString().TrimEnd());
         if (parseResult.CommandResult.Command is CommandWithHelpFooter noted)
         {
             to.WriteLine($"\n{noted.Footer}");

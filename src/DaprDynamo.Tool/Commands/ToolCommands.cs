@@ -95,7 +95,13 @@ internal static class ToolCommands
             CompletionCommand.Create(set),
         ];
         Array.ForEach(commands, root.Add);
-        root.Aliases.Add(HelpText.ToolName);
+
+        // The root has the name under which the process was started, and a line to complete begins with the tool's.
+        root.HelpName = HelpText.ToolName;
+        if (root.Name != HelpText.ToolName)
+        {
+            root.Aliases.Add(HelpText.ToolName);
+        }
 
         // Replace the default help option, whose aliases /h and /? would appear in every tab completion.
         var help = new HelpOption("--help", "-h", "-?");

@@ -12,6 +12,19 @@ public sealed class ToolOutputTests : IDisposable
     private readonly ToolRun _tool = new();
 
     [Fact]
+    public async Task Tool_runs_under_its_installed_name()
+    {
+        Needs.Unix("it starts the tool through a symbolic link");
+        var link = File.CreateSymbolicLink(
+            Path.Combine(_tool.Folder, "daprdynamo"), Path.Combine(AppContext.BaseDirectory, "DaprDynamo.LocalCluster"));
+
+        await using var tool = ChildProcess.StartProgram("tool", link.FullName, ["put", "--help"], _tool.Folder);
+
+        Assert.True(await tool.WaitForExitAsync() == 0, tool.Output.ToString());
+        Assert.Contains("daprdynamo put", tool.Output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Help_names_the_tool_and_its_exit_codes()
     {
         var help = (await _tool.RunAsync("--help")).ShouldSucceed().Output;
