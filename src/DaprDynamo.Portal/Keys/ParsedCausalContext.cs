@@ -15,9 +15,6 @@ public sealed class ParsedCausalContext
     {
     }
 
-    /// <summary>The context that contains no dots.</summary>
-    public static ParsedCausalContext Empty { get; } = new();
-
     /// <summary>Parses a context. Malformed entries are skipped.</summary>
     public static ParsedCausalContext Parse(string text)
     {

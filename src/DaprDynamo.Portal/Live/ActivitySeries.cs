@@ -27,7 +27,7 @@ internal sealed class ActivitySeries
         }
         else
         {
-            latest.Value = (latest.Value.Index, latest.Value.Step.MergeWith(activity));
+            latest.Value = (latest.Value.Index, NodeStep.Merge([latest.Value.Step, activity]));
         }
 
         while (_steps.First!.Value.Index <= index - ActivityLog.MaxRetainedTimeSteps)

@@ -98,12 +98,7 @@ public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCoun
     /// <summary>Whether this step counts the portal's own error responses. Its gauges are then all zero.</summary>
     public bool IsPortal => NodeId == PortalId;
 
-    /// <summary>
-    /// Combines this time step with the same node's next one: adds their durations and counters, and keeps the later gauges.
-    /// </summary>
-    internal NodeStep MergeWith(NodeStep next) => Merge([this, next]);
-
-    /// <summary>Merges steps of one node, which must be ordered oldest first.</summary>
+    /// <summary>Merges steps of one node, oldest first: adds their durations and counters, and keeps the latest gauges.</summary>
     internal static NodeStep Merge(IEnumerable<NodeStep> steps)
     {
         var all = steps.ToList();

@@ -31,21 +31,15 @@ internal sealed class KnownNodesFile(PortalOptions options, TimeProvider time, I
         if (options.RememberNodes && !next.SequenceEqual(saved))
         {
             // The gate skips the write while the disk hangs. The caller offers the members again after each poll.
-            await _disk.RunUnlessStalledAsync(() => Replace(next), usesDisk: true, cancellationToken);
+            await _disk.RunUnlessStalledAsync(() => Save(next), usesDisk: true, cancellationToken);
         }
     }
 
     private IReadOnlyList<NodeAddress> LoadOnce() => _nodes ??= Load();
 
-    private bool Replace(List<NodeAddress> next)
+    private bool Save(List<NodeAddress> next)
     {
         _nodes = next;
-        Save(next);
-        return true;
-    }
-
-    private void Save(List<NodeAddress> next)
-    {
         try
         {
             PrivateFiles.CreateDirectory(options.EffectiveDataDirectory);
@@ -57,6 +51,8 @@ internal sealed class KnownNodesFile(PortalOptions options, TimeProvider time, I
         {
             logger.LogWarning("Failed to save the members' addresses to nodes.json: {Failure}", failure.Message);
         }
+
+        return true;
     }
 
     private List<NodeAddress> Load()

@@ -14,10 +14,6 @@ internal static class HealthWording
         _ => FormattableString.Invariant($"{count} copies"),
     };
 
-    /// <summary>Lists nodes as the subject of a verb, such as "a is" or "a and b are".</summary>
-    internal static string Subject(IReadOnlyList<string> nodeIds, string singularVerb, string pluralVerb) =>
-        $"{ProblemText.ListNodes(nodeIds)} {(nodeIds.Count == 1 ? singularVerb : pluralVerb)}";
-
     /// <summary>Returns the relative URL of a node's page.</summary>
     internal static string PathOf(string nodeId) => $"cluster/{Uri.EscapeDataString(nodeId)}";
 
