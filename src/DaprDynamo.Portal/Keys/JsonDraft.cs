@@ -1,8 +1,8 @@
 using System.Buffers.Text;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using static System.FormattableString;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -38,7 +38,7 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
         var value = JsonElement.Parse(utf8, ApiJson.DocumentOptions);
         var sizeBytes = CompactJson.Of(value).Length;
         var sizeError = sizeBytes > MaxSizeBytes && !IsBinaryWithinLimit(value, sizeBytes)
-            ? FormatInvariant($"The value has {sizeBytes:N0} bytes; the limit is {MaxSizeBytes:N0}.")
+            ? Invariant($"The value has {sizeBytes:N0} bytes; the limit is {MaxSizeBytes:N0}.")
             : null;
         return new(value, sizeError, sizeBytes);
     }
@@ -46,6 +46,4 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
     // Nodes measure a value that consists almost entirely of one data URL by its decoded size.
     private static bool IsBinaryWithinLimit(JsonElement value, int sizeBytes) => BinaryValue.FindIn(value).Any(binary =>
         binary.Bytes.Length <= MaxSizeBytes && sizeBytes - Base64.GetMaxEncodedToUtf8Length(binary.Bytes.Length) <= MaxEnvelopeSizeBytes);
-
-    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

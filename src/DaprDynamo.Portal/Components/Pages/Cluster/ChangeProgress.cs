@@ -1,4 +1,3 @@
-using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
@@ -135,8 +134,7 @@ public sealed record ChangeProgress(
         }
 
         var timeLeft = left is { } seconds ? $", {DisplayFormat.Duration(Math.Ceiling(seconds))} left" : "";
-        return new(ChangeStage.Copying, $"{FormatCount(done)} of {FormatCount(total)} partitions copied{timeLeft}", done, total, left);
+        var text = $"{DisplayFormat.Count(done)} of {DisplayFormat.Count(total)} partitions copied{timeLeft}";
+        return new(ChangeStage.Copying, text, done, total, left);
     }
-
-    private static string FormatCount(int count) => count.ToString("N0", CultureInfo.InvariantCulture);
 }

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text;
+using static System.FormattableString;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
@@ -40,10 +40,10 @@ public sealed record Sparkline(string Path, string Area)
             if (next - first > 1)
             {
                 var points =
-                    Enumerable.Range(first, next - first).Select(index => FormatInvariant($"{X(index)} {Y(values[index]!.Value)}"));
+                    Enumerable.Range(first, next - first).Select(index => Invariant($"{X(index)} {Y(values[index]!.Value)}"));
                 var run = string.Join('L', points);
                 path.Append('M').Append(run);
-                area.Append(FormatInvariant($"M{X(first)} {Height}L")).Append(run).Append(FormatInvariant($"L{X(next - 1)} {Height}Z"));
+                area.Append(Invariant($"M{X(first)} {Height}L")).Append(run).Append(Invariant($"L{X(next - 1)} {Height}Z"));
             }
         }
 
@@ -53,6 +53,4 @@ public sealed record Sparkline(string Path, string Area)
 
         double Y(double value) => Math.Round(Height - Margin - ((Height - (2 * Margin)) * value / max), 1);
     }
-
-    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

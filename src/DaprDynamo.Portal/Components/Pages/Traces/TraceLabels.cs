@@ -1,8 +1,8 @@
-using System.Globalization;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using Microsoft.AspNetCore.WebUtilities;
+using static System.FormattableString;
 
 namespace DaprDynamo.Portal.Components.Pages.Traces;
 
@@ -62,6 +62,4 @@ public static class TraceLabels
         var hasSucceeded = RequestLabels.ToneOf(request) == Tone.Good && !request.IsFailure;
         return request.HttpStatus is null || (request.Status != RequestStatus.Unknown && !(trace.IsError && hasSucceeded));
     }
-
-    private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }
