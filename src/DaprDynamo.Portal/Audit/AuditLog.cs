@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Audit;
 /// The persistent log of user actions (<c>audit.jsonl</c>). A long-running action is written twice: at its start and with its outcome.
 /// Failed authentications and TTL renewals have separate files, so that they cannot rotate users' actions out of the log. Thread-safe.
 /// </summary>
-public sealed class AuditLog : IChangeSource
+public sealed class AuditLog(PortalOptions options, LiveCluster cluster, TimeProvider time, ILogger<AuditLog> logger) : IChangeSource
 {
     /// <summary>The user name that is recorded for an unauthenticated caller.</summary>
     internal const string UnauthenticatedUser = "unknown";
@@ -18,28 +18,12 @@ public sealed class AuditLog : IChangeSource
     private const int MaxUnauthenticatedEntries = 100;
     private const long MaxRenewalsFileSizeBytes = 1024 * 1024;
 
-    private readonly DiskGate _disk;
-    private readonly AuditFile _userActionsFile;
-    private readonly AuditFile _failedAuthenticationsFile;
-    private readonly AuditFile _ttlRenewalsFile;
-    private readonly LiveCluster _cluster;
-    private readonly TimeProvider _time;
-    private readonly ILogger<AuditLog> _logger;
+    private readonly DiskGate _disk = new("The audit log", time, logger);
+    private readonly AuditFile _userActionsFile = new(options.EffectiveDataDirectory, "audit");
+    private readonly AuditFile _failedAuthenticationsFile = new(options.EffectiveDataDirectory, "audit.strangers");
+    private readonly AuditFile _ttlRenewalsFile = new(options.EffectiveDataDirectory, "audit.renewals", MaxRenewalsFileSizeBytes);
     private readonly ChangeNotifier _subscribers = new();
     private volatile AuditEntry? _lastWritten;
-
-    /// <summary>Creates an audit log in the portal's data directory.</summary>
-    public AuditLog(PortalOptions options, LiveCluster cluster, TimeProvider time, ILogger<AuditLog> logger)
-    {
-        var folder = options.EffectiveDataDirectory;
-        _userActionsFile = new AuditFile(folder, "audit");
-        _failedAuthenticationsFile = new AuditFile(folder, "audit.strangers");
-        _cluster = cluster;
-        _time = time;
-        _logger = logger;
-        _disk = new DiskGate("The audit log", time, logger);
-        _ttlRenewalsFile = new AuditFile(folder, "audit.renewals", MaxRenewalsFileSizeBytes);
-    }
 
     /// <summary>The entry that was written last; null if none has been written since the portal started.</summary>
     public AuditEntry? LastWritten => _lastWritten;
@@ -62,7 +46,7 @@ public sealed class AuditLog : IChangeSource
     /// <param name="outcome">A description of the result.</param>
     /// <param name="from">The client's IP address; null if unknown.</param>
     public Task WriteAsync(string who, string what, string outcome, string? from) =>
-        WriteAsync(new AuditEntry(_time.GetUtcNow(), who, what, outcome) { From = from });
+        WriteAsync(new AuditEntry(time.GetUtcNow(), who, what, outcome) { From = from });
 
     /// <summary>Records the start of a user's long-running action.</summary>
     /// <param name="user">The principal of the request or page.</param>
@@ -71,7 +55,7 @@ public sealed class AuditLog : IChangeSource
     /// <returns>The entry to pass to <see cref="EndAsync"/>.</returns>
     public async Task<AuditEntry> BeginAsync(ClaimsPrincipal user, string what, string serializedAction)
     {
-        var entry = new AuditEntry(_time.GetUtcNow(), NameOf(user), what, "started")
+        var entry = new AuditEntry(time.GetUtcNow(), NameOf(user), what, "started")
         {
             From = ClientOrigin.GetIpAddress(user),
             Id = Guid.NewGuid().ToString("N"),
@@ -85,7 +69,7 @@ public sealed class AuditLog : IChangeSource
     /// <summary>Records the outcome of a long-running action.</summary>
     public Task EndAsync(AuditEntry started, string outcome)
     {
-        return StoreAsync(started with { Outcome = outcome, EndedAt = _time.GetUtcNow() });
+        return StoreAsync(started with { Outcome = outcome, EndedAt = time.GetUtcNow() });
     }
 
     /// <summary>
@@ -96,7 +80,7 @@ public sealed class AuditLog : IChangeSource
     public async Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count)
     {
         var entries = await _disk.RunAsync(() => ReadLatest(count), usesDisk: true);
-        var scope = _cluster.Current.Scope;
+        var scope = cluster.Current.Scope;
         return [.. entries.Select(entry => (entry.Prefixes ?? KeyScope.All.Prefixes).All(scope.Allows) ? entry : Hide(entry))];
     }
 
@@ -115,7 +99,7 @@ public sealed class AuditLog : IChangeSource
 
     /// <summary>Returns <see cref="AuditEntry.Prefixes"/> for an action now. Pages act with the portal's own token.</summary>
     private IReadOnlyList<string>? FindPrefixesCovering(IReadOnlyList<string> requestedKeys) =>
-        _cluster.Current.Scope is { IsAll: false, Prefixes.Count: > 0 } scope && requestedKeys.All(scope.Allows) ? scope.Prefixes : null;
+        cluster.Current.Scope is { IsAll: false, Prefixes.Count: > 0 } scope && requestedKeys.All(scope.Allows) ? scope.Prefixes : null;
 
     private async Task StoreAsync(AuditEntry entry)
     {
@@ -149,7 +133,7 @@ public sealed class AuditLog : IChangeSource
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning("Failed to read the audit log: {Failure}", failure.Message);
+            logger.LogWarning("Failed to read the audit log: {Failure}", failure.Message);
             return [];
         }
     }
@@ -172,7 +156,7 @@ public sealed class AuditLog : IChangeSource
         }
     }
 
-    private void LogUnwritten(AuditEntry entry, string failure) => _logger.LogWarning(
+    private void LogUnwritten(AuditEntry entry, string failure) => logger.LogWarning(
         "Failed to write an audit log entry (user {Who}, action '{What}', outcome {Outcome}): {Failure}",
         entry.Who,
         entry.What,

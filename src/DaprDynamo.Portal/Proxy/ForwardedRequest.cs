@@ -9,19 +9,8 @@ namespace DaprDynamo.Portal.Proxy;
 /// A client's request that the proxy has buffered in memory. The proxy may send it to several nodes concurrently, so it creates a separate
 /// <see cref="HttpRequestMessage"/> for each attempt.
 /// </summary>
-internal sealed class ForwardedRequest
+internal sealed class ForwardedRequest(HttpRequestMessage original, bool isStream, byte[]? body)
 {
-    private readonly HttpRequestMessage _original;
-    private readonly bool _isStream;
-    private readonly byte[]? _body;
-
-    private ForwardedRequest(HttpRequestMessage original, bool isStream, byte[]? body)
-    {
-        _original = original;
-        _isStream = isStream;
-        _body = body;
-    }
-
     /// <summary>
     /// Buffers the request's body, so that it can be forwarded with a <c>Content-Length</c>. A Dapr sidecar silently truncates a chunked
     /// body that is too long.
@@ -42,19 +31,19 @@ internal sealed class ForwardedRequest
     /// <summary>Creates the message for one attempt.</summary>
     internal HttpRequestMessage CreateMessage(Uri address)
     {
-        var message = new HttpRequestMessage(_original.Method, address)
+        var message = new HttpRequestMessage(original.Method, address)
         {
-            Version = _original.Version,
-            VersionPolicy = _original.VersionPolicy,
+            Version = original.Version,
+            VersionPolicy = original.VersionPolicy,
         };
-        Copy(_original.Headers, message.Headers);
-        if (_body is not null)
+        Copy(original.Headers, message.Headers);
+        if (body is not null)
         {
-            message.Content = new ByteArrayContent(_body);
-            Copy(_original.Content?.Headers, message.Content.Headers);
+            message.Content = new ByteArrayContent(body);
+            Copy(original.Content?.Headers, message.Content.Headers);
         }
 
-        if (_isStream)
+        if (isStream)
         {
             message.Headers.Remove(HeaderNames.Accept);
             message.Headers.TryAddWithoutValidation(HeaderNames.Accept, NodeRequests.StreamAcceptHeaderValue);
