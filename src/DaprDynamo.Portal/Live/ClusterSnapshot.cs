@@ -44,6 +44,13 @@ public sealed record ClusterSnapshot
 
     /// <summary>The nodes that currently respond to the portal, ordered by node ID.</summary>
     public IEnumerable<NodeAddress> ReachableNodes => Nodes.Values.Where(node => node.Feed == FeedState.Live).Select(node => node.Address);
+
+    /// <summary>
+    /// Counts the hints that reachable nodes hold for a node. The counts of unreachable nodes are out of date, and those nodes cannot
+    /// deliver their hints anyway.
+    /// </summary>
+    internal long CountDeliverableHints(string nodeId) =>
+        Nodes.Values.Where(node => node.Feed == FeedState.Live).Sum(node => node.Stats?.Hints.Pending.GetValueOrDefault(nodeId) ?? 0);
 }
 
 /// <summary>The portal's view of one node.</summary>

@@ -65,9 +65,7 @@ internal static class RestartRules
             return $"{nodeId} is not ready yet.";
         }
 
-        // Ignore the hints of unreachable nodes. Their counts are out of date, and they cannot deliver the hints anyway.
-        var hintCount = cluster.Nodes.Values.Where(peer => peer.Feed == FeedState.Live)
-            .Sum(peer => peer.Stats?.Hints.Pending.GetValueOrDefault(nodeId) ?? 0);
+        var hintCount = cluster.CountDeliverableHints(nodeId);
         if (hintCount > 0)
         {
             return FormattableString.Invariant($"Missed writes (hints) that other nodes must still deliver: {hintCount:N0}.");

@@ -115,9 +115,6 @@ public sealed record MemberView
         var loads = (snapshot.Ring?.Members ?? []).ToDictionary(member => member.NodeId, StringComparer.Ordinal);
         var mean = loads.Values.Where(load => load.ReplicaPartitions > 0).Select(load => load.ReplicaPartitions).DefaultIfEmpty(0)
             .Average();
-        var hints = snapshot.Nodes.Values.SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
-            .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
-            .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
         var assessment = snapshot.Assess();
         var latencies = (lastMinute?.Nodes ?? []).ToDictionary(
             node => node.NodeId,
@@ -146,7 +143,7 @@ public sealed record MemberView
                 PrimaryPartitionCount = load?.Primaries ?? 0,
                 StoredPartitionCount = load?.ReplicaPartitions ?? 0,
                 RelativeLoad = load is { ReplicaPartitions: > 0 } && mean > 0 ? load.ReplicaPartitions / mean : null,
-                IncomingHints = hints.GetValueOrDefault(id),
+                IncomingHints = snapshot.Nodes.Values.Sum(holder => holder.Stats?.Hints.Pending.GetValueOrDefault(id) ?? 0),
                 P99Ms = latencies.GetValueOrDefault(id),
             };
         }

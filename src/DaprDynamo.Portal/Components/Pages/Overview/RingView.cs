@@ -76,10 +76,6 @@ public sealed record RingView
 
         var lists = animation?.PreferenceListsBefore ?? ring.PreferenceLists;
         var loads = ring.Members.ToDictionary(member => member.NodeId, StringComparer.Ordinal);
-        var hints = snapshot.Nodes.Values.Where(node => node.Feed == FeedState.Live)
-            .SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
-            .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
-            .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
         assessment ??= snapshot.Assess();
         var present = members.Members.Where(member => member.IsPresent())
             .Select(member => Of(
@@ -87,7 +83,7 @@ public sealed record RingView
                 assessment.ConditionOf(member.NodeId),
                 loads.GetValueOrDefault(member.NodeId),
                 snapshot.Nodes.GetValueOrDefault(member.NodeId),
-                hints.GetValueOrDefault(member.NodeId),
+                snapshot.CountDeliverableHints(member.NodeId),
                 animation))
             .Select(node => node with { StopVerdict = assessment.Stops.GetValueOrDefault(node.NodeId)?.Verdict ?? SafetyVerdict.Unknown })
             .ToList();
