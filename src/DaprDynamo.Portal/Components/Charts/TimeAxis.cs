@@ -1,4 +1,3 @@
-using System.Globalization;
 using DaprDynamo.Portal.Components.Shared;
 
 namespace DaprDynamo.Portal.Components.Charts;
@@ -7,10 +6,7 @@ namespace DaprDynamo.Portal.Components.Charts;
 /// <param name="Start">The start of the first step.</param>
 /// <param name="Step">The duration of one step.</param>
 /// <param name="Count">The number of steps.</param>
-/// <param name="EndsNow">
-/// Whether the axis ends at the current time. Its labels are then relative, so they do not change as time passes.
-/// </param>
-public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bool EndsNow)
+public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count)
 {
     private const int MaxTicks = 5;
 
@@ -55,22 +51,6 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
         }
 
         var interval = TickIntervals.FirstOrDefault(span => duration / span <= MaxTicks, TickIntervals[^1]);
-        return EndsNow ? RelativeTicks(duration, interval) : AbsoluteTicks(duration, interval, zone);
-    }
-
-    private static List<(double Position, string Text)> RelativeTicks(TimeSpan duration, TimeSpan interval)
-    {
-        var ticks = new List<(double Position, string Text)> { (1, "now") };
-        for (var ago = interval; ago <= duration; ago += interval)
-        {
-            ticks.Add((1 - (ago / duration), "−" + FormatAge(ago, interval)));
-        }
-
-        return ticks;
-    }
-
-    private List<(double Position, string Text)> AbsoluteTicks(TimeSpan duration, TimeSpan interval, BrowserZone zone)
-    {
         var ticks = new List<(double Position, string Text)>();
         var format = interval switch
         {
@@ -93,17 +73,5 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
         }
 
         return ticks;
-    }
-
-    private static string FormatAge(TimeSpan span, TimeSpan interval)
-    {
-        var (amount, unit) = interval switch
-        {
-            { TotalMinutes: < 1 } => (span.TotalSeconds, "s"),
-            { TotalHours: < 1 } => (span.TotalMinutes, "min"),
-            { TotalDays: < 1 } => (span.TotalHours, "h"),
-            _ => (span.TotalDays, "d"),
-        };
-        return string.Create(CultureInfo.InvariantCulture, $"{amount:0} {unit}");
     }
 }

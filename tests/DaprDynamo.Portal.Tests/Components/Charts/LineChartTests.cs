@@ -70,7 +70,7 @@ public sealed class LineChartTests : PortalTestContext
     public void Thousands_of_markers_are_drawn_as_at_most_eleven_flags()
     {
         var markers = Enumerable.Range(0, 5000).Select(second => new ChartMarker(Start.AddSeconds(second), Tone.Bad, "Event."));
-        var clusters = new ChartAnnotations([.. markers], []).ClusterMarkers(new(Start, TimeSpan.FromSeconds(50), 100, EndsNow: false));
+        var clusters = new ChartAnnotations([.. markers], []).ClusterMarkers(new(Start, TimeSpan.FromSeconds(50), 100));
         Assert.InRange(clusters.Count, 10, 11);
         Assert.Equal(5000, clusters.Sum(cluster => cluster.Markers.Count));
     }
@@ -81,10 +81,10 @@ public sealed class LineChartTests : PortalTestContext
         (int From, int To)[] seconds = [(-100, 1), (11, 12), (14, 20), (46, 900), (-20, -10)];
         var gaps = seconds.Select(gap => new ChartGap(Start.AddSeconds(gap.From), Start.AddSeconds(gap.To)));
         var annotations = new ChartAnnotations([], [.. gaps]);
-        Assert.Equal([(0, 0), (2, 3), (9, 9)], annotations.FindIncompleteSteps(new(Start, TimeSpan.FromSeconds(5), 10, EndsNow: false)));
+        Assert.Equal([(0, 0), (2, 3), (9, 9)], annotations.FindIncompleteSteps(new(Start, TimeSpan.FromSeconds(5), 10)));
     }
 
-    private static TimeAxis TimesFrom(DateTimeOffset start) => new(start, TimeSpan.FromSeconds(5), 2, EndsNow: true);
+    private static TimeAxis TimesFrom(DateTimeOffset start) => new(start, TimeSpan.FromSeconds(5), 2);
 
     private IRenderedComponent<LineChart> RenderChart(ChartLine[] lines, ChartAnnotations? annotations = null) =>
         Render<LineChart>(parameters => parameters

@@ -8,42 +8,23 @@ public sealed class TimeAxisTests
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 1, 30, TimeSpan.Zero);
 
-    [Theory]
-    [InlineData(5, 180, "now, −5 min, −10 min")]
-    [InlineData(5, 24, "now, −1 min")]
-    [InlineData(5, 12, "now, −20 s, −40 s")]
-    [InlineData(320, 200, "now, −6 h, −12 h")]
-    public void Time_axis_that_ends_now_is_labelled_with_relative_times(int stepSeconds, int count, string expected) =>
-        Assert.Equal(
-            expected,
-            string.Join(
-                ", ",
-                new TimeAxis(Start, TimeSpan.FromSeconds(stepSeconds), count, EndsNow: true).Ticks(BrowserZone.Utc)
-                    .Select(tick => tick.Text)));
-
     [Fact]
-    public void Axis_of_a_past_range_shows_clock_times_at_round_minutes()
+    public void Axis_shows_clock_times_at_round_minutes()
     {
-        var ticks = new TimeAxis(Start, TimeSpan.FromSeconds(5), 121, EndsNow: false).Ticks(BrowserZone.Utc);
+        var ticks = new TimeAxis(Start, TimeSpan.FromSeconds(5), 121).Ticks(BrowserZone.Utc);
         Assert.Equal(["03:02", "03:04", "03:06", "03:08", "03:10"], ticks.Select(tick => tick.Text));
         Assert.Equal(0.05, ticks[0].Position, 3);
     }
 
     [Fact]
-    public void Live_axis_labels_do_not_move_as_time_advances() =>
-        Assert.Equal(
-            new TimeAxis(Start, TimeSpan.FromSeconds(5), 180, EndsNow: true).Ticks(BrowserZone.Utc),
-            new TimeAxis(Start.AddSeconds(5), TimeSpan.FromSeconds(5), 180, EndsNow: true).Ticks(BrowserZone.Utc));
-
-    [Fact]
     public void Axis_with_a_single_time_bucket_has_no_labels() =>
-        Assert.Empty(new TimeAxis(Start, TimeSpan.FromSeconds(5), 1, EndsNow: true).Ticks(BrowserZone.Utc));
+        Assert.Empty(new TimeAxis(Start, TimeSpan.FromSeconds(5), 1).Ticks(BrowserZone.Utc));
 
     [Fact]
     public void Ticks_are_at_round_times_of_the_browser_zone()
     {
         var india = BrowserZone.Of([new(0, 330)]);
-        var axis = new TimeAxis(Start, TimeSpan.FromMinutes(1), 181, EndsNow: false);
+        var axis = new TimeAxis(Start, TimeSpan.FromMinutes(1), 181);
         Assert.Equal(["09:00", "10:00", "11:00"], axis.Ticks(india).Select(tick => tick.Text));
         Assert.Equal("08:31:30", axis.Format(Start, india));
     }
@@ -53,7 +34,7 @@ public sealed class TimeAxisTests
     {
         var change = new DateTimeOffset(2026, 10, 25, 1, 0, 0, TimeSpan.Zero);
         var berlin = BrowserZone.Of([new(0, 120), new(change.ToUnixTimeMilliseconds(), 60)]);
-        var axis = new TimeAxis(change.AddHours(-2), TimeSpan.FromMinutes(1), 241, EndsNow: false);
+        var axis = new TimeAxis(change.AddHours(-2), TimeSpan.FromMinutes(1), 241);
         Assert.Equal([(0, "01:00"), (0.25, "02:00"), (0.5, "02:00"), (0.75, "03:00"), (1, "04:00")], axis.Ticks(berlin));
         Assert.Equal("02:30:00 UTC+02:00", axis.Format(change.AddMinutes(-30), berlin));
         Assert.Equal("02:30:00 UTC+01:00", axis.Format(change.AddMinutes(30), berlin));
@@ -64,6 +45,6 @@ public sealed class TimeAxisTests
         Assert.Equal(
             "time,get,put\r\n2026-01-02T03:00:00Z,1.5,\r\n2026-01-02T03:00:05Z,0,4\r\n",
             ChartCsv.Format(
-                new TimeAxis(new(2026, 1, 2, 3, 0, 0, TimeSpan.Zero), TimeSpan.FromSeconds(5), 2, EndsNow: true),
+                new TimeAxis(new(2026, 1, 2, 3, 0, 0, TimeSpan.Zero), TimeSpan.FromSeconds(5), 2),
                 [new("get", [1.5, 0]), new("put", [null, 4])]));
 }

@@ -22,7 +22,7 @@ public sealed class MetricsView
         List<ActivityStep> steps = [.. window.Steps.Select(step => FilterByOperation(step, query.Operation))];
         var unfilteredTotal = window.MergeLatestSteps(steps.Count);
         Query = query;
-        Times = new TimeAxis(steps.Count == 0 ? to : steps[0].At, StepDurationOf(steps), steps.Count, EndsNow: false);
+        Times = new TimeAxis(steps.Count == 0 ? to : steps[0].At, StepDurationOf(steps), steps.Count);
         To = query.Range.EndsNow && to < Times.End ? to : Times.End;
         Total = FilterByOperation(unfilteredTotal, query.Operation);
         Counters = ActivityCounters.Sum([.. Total.Nodes.Select(node => node.Counters)]);
