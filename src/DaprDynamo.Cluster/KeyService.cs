@@ -77,21 +77,15 @@ public sealed class KeyService
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<IReadOnlyList<OperationResult>> ExecuteAllAsync(
         IReadOnlyList<KeyOperation> operations, long maxReadSizeBytes, MemoryLease? response, Deadline deadline,
-        CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(operations);
-        return _batchExecutor.ExecuteAsync(operations, maxReadSizeBytes, response, deadline, cancellationToken);
-    }
+        CancellationToken cancellationToken) =>
+        _batchExecutor.ExecuteAsync(operations, maxReadSizeBytes, response, deadline, cancellationToken);
 
     /// <summary>Executes operations on any keys, so that all or none of them take effect, even if the client disconnects.</summary>
     /// <param name="response">Grows for the values in the result; null if the caller has reserved that memory already.</param>
     /// <param name="deadline">When the client stops waiting.</param>
     /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>
-    public Task<TransactionResult> TransactAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
-    {
-        ArgumentNullException.ThrowIfNull(transaction);
-        return _transactions.ExecuteAsync(transaction, response, deadline);
-    }
+    public Task<TransactionResult> TransactAsync(Transaction transaction, MemoryLease? response, Deadline deadline) =>
+        _transactions.ExecuteAsync(transaction, response, deadline);
 
     /// <summary>Whether all members evaluate filters. One of release 0.7.0 would ignore them.</summary>
     public bool SupportsFilters => _members.Current.AllMembersSupport(Feature.Release8);
@@ -131,7 +125,6 @@ public sealed class KeyService
     /// <summary>Returns the replicas of a listed key that were down or silent when its read or delete failed.</summary>
     public ImmutableArray<string> FindUnresponsiveReplicas(Key key, OperationResult failure)
     {
-        ArgumentNullException.ThrowIfNull(failure);
         var view = _members.Current;
         return _unresponsive.AddTo(failure, view, [view.Settings.Space.PartitionOf(key)]).UnresponsiveIds;
     }
@@ -160,11 +153,8 @@ public sealed class KeyService
     /// <returns>The result, and the other replicas that did not contribute to it.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
-        Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(downNodeIds);
-        return _scan.ReadFromAllReplicasAsync(key, downNodeIds, deadline, cancellationToken);
-    }
+        Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken) =>
+        _scan.ReadFromAllReplicasAsync(key, downNodeIds, deadline, cancellationToken);
 
     /// <summary>
     /// Reads several keys from all of their replicas that respond. While no node is down, the reads are sent as one batch, which needs
@@ -179,7 +169,6 @@ public sealed class KeyService
         IReadOnlyList<Key> keys, IReadOnlySet<string> downNodeIds, long maxBatchSizeBytes, Deadline deadline,
         CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(downNodeIds);
         List<KeyOperation> reads = [.. keys.Select(static key => new ReadKey(key, Quorum: int.MaxValue))];
         var batched = downNodeIds.Count == 0 ? await ExecuteAllAsync(reads, maxBatchSizeBytes, deadline, cancellationToken) : null;
         return await Task.WhenAll(keys.Select((key, index) => batched?[index] is { } read && _scan.IsFromAllReplicas(key, read)

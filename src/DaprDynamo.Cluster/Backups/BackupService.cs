@@ -55,7 +55,6 @@ public sealed class BackupService
     /// <exception cref="OperationCanceledException">The token was cancelled. Writes are then no longer paused.</exception>
     public async Task<BackupRound> RunRoundAsync(BackupRoundRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var view = _node.Members.Current;
         if (FindObstacle(view, request.From) is { } known)
         {

@@ -14,9 +14,6 @@ public sealed record RecordLimits(int MaxSiblings, long MaxValuesSizeBytes)
     public static readonly RecordLimits Default = new(MaxSiblings: 64, MaxValuesSizeBytes: 8 * 1024 * 1024);
 
     /// <summary>Whether a write may produce this record. A record with a single value is always allowed.</summary>
-    public bool Allows(DottedVersionVectorSet record)
-    {
-        ArgumentNullException.ThrowIfNull(record);
-        return record.Siblings.Length <= 1 || (record.Siblings.Length <= MaxSiblings && record.ValuesSizeBytes <= MaxValuesSizeBytes);
-    }
+    public bool Allows(DottedVersionVectorSet record) =>
+        record.Siblings.Length <= 1 || (record.Siblings.Length <= MaxSiblings && record.ValuesSizeBytes <= MaxValuesSizeBytes);
 }

@@ -30,7 +30,6 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
     public async Task<Approval> CheckBeforeFirstStartAsync(
         byte[] metadata, Func<Task> waitForTransportAsync, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(waitForTransportAsync);
         var saved = SavedMembership.Decode(metadata, options.NodeId);
         if (saved.Members.SelectMany(member => member.Tokens).Any(token => token.Partition >= options.Settings.Space.Count))
         {

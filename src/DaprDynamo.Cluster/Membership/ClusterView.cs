@@ -19,7 +19,6 @@ public sealed class ClusterView
     /// <summary>Computes the ring, the epoch and the digest from member records.</summary>
     public ClusterView(ClusterSettings settings, IEnumerable<MemberRecord> members)
     {
-        ArgumentNullException.ThrowIfNull(settings);
         Settings = settings;
         Members = members.ToImmutableSortedDictionary(member => member.NodeId, member => member, StringComparer.Ordinal);
         Ring = RingTransition.Of(settings.Space, settings.Quorum.Replicas, [.. Members.Values]);

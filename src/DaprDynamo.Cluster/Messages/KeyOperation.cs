@@ -144,11 +144,7 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
         new(key, quorum, value, Seen: null, expected) { IsLinearizable = true };
 
     /// <summary>Makes this write a patch that keeps the key's expiry.</summary>
-    public WriteKey WithPatch(Patch patch)
-    {
-        ArgumentNullException.ThrowIfNull(patch);
-        return this with { IsLinearizable = true, Value = patch.Json, Patch = patch, KeepsExpiry = true };
-    }
+    public WriteKey WithPatch(Patch patch) => this with { IsLinearizable = true, Value = patch.Json, Patch = patch, KeepsExpiry = true };
 
     /// <summary>Returns the operation that has the same effect in a transaction, apart from <see cref="FurtherSiblings"/>.</summary>
     public TransactionOperation ToTransactionOperation()

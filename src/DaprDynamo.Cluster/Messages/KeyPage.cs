@@ -45,9 +45,6 @@ public readonly record struct ListedKey(Key Key, int SiblingCount, long SizeByte
     public long ExpiresAtMs { get; init; }
 
     /// <summary>Summarizes a record for a listing.</summary>
-    public static ListedKey Of(Key key, DottedVersionVectorSet versions, long changedAtMs)
-    {
-        ArgumentNullException.ThrowIfNull(versions);
-        return new(key, versions.Siblings.Length, versions.ValuesSizeBytes, changedAtMs) { ExpiresAtMs = versions.ExpiresAtMs };
-    }
+    public static ListedKey Of(Key key, DottedVersionVectorSet versions, long changedAtMs) =>
+        new(key, versions.Siblings.Length, versions.ValuesSizeBytes, changedAtMs) { ExpiresAtMs = versions.ExpiresAtMs };
 }

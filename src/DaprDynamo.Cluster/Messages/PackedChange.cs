@@ -54,16 +54,11 @@ internal readonly ref struct PackedChange
     public ChangeTraits Flags { get; }
 
     /// <summary>Returns the size of an entry for this key, in bytes.</summary>
-    public static int SizeOf(Key key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return HeaderSizeBytes + key.Utf8.Length;
-    }
+    public static int SizeOf(Key key) => HeaderSizeBytes + key.Utf8.Length;
 
     /// <summary>Serializes one change log entry to the start of <paramref name="to"/>.</summary>
     public static void Write(Span<byte> to, Key key, ulong digest, ChangeTraits traits)
     {
-        ArgumentNullException.ThrowIfNull(key);
         to[0] = (byte)traits;
         BinaryPrimitives.WriteUInt64LittleEndian(to[1..], digest);
         BinaryPrimitives.WriteUInt16LittleEndian(to[(1 + sizeof(ulong))..], (ushort)key.Utf8.Length);

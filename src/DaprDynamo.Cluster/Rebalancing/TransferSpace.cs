@@ -21,8 +21,6 @@ public static class TransferSpace
     /// <returns>The verdict. A denial names the members that would be full.</returns>
     public static Approval Check(Placement ring, IEnumerable<ReplicaGain> gains, Func<string, StoreSpace?> spaceOf)
     {
-        ArgumentNullException.ThrowIfNull(ring);
-        ArgumentNullException.ThrowIfNull(spaceOf);
         var partitionBytes = EstimatePartitionBytes(ring, spaceOf);
         var shortages = new List<string>();
         foreach (var gained in gains.GroupBy(gain => gain.NodeId).OrderBy(group => group.Key, StringComparer.Ordinal))

@@ -35,11 +35,8 @@ public sealed record DueQuery(int Partition, DueKind Kind, long FromMs, long ToM
     public int Limit { get; init; } = int.MaxValue;
 
     /// <summary>Returns the query for the page after the given one; null if that was the last.</summary>
-    public DueQuery? Following(DuePage page)
-    {
-        ArgumentNullException.ThrowIfNull(page);
-        return page.Keys.Count < Limit ? null : this with { FromMs = page.Keys[^1].AtMs, After = page.Keys[^1].Key };
-    }
+    public DueQuery? Following(DuePage page) =>
+        page.Keys.Count < Limit ? null : this with { FromMs = page.Keys[^1].AtMs, After = page.Keys[^1].Key };
 }
 
 /// <summary>One page of the result of a <see cref="DueQuery"/>.</summary>

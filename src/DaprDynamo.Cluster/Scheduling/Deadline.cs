@@ -8,11 +8,8 @@ public readonly record struct Deadline(long Timestamp)
     public static readonly Deadline Never = new(long.MaxValue);
 
     /// <summary>Creates a deadline that passes after a timeout.</summary>
-    public static Deadline After(TimeSpan timeout, TimeProvider time)
-    {
-        ArgumentNullException.ThrowIfNull(time);
-        return new(time.GetTimestamp() + (long)(timeout.TotalSeconds * time.TimestampFrequency));
-    }
+    public static Deadline After(TimeSpan timeout, TimeProvider time) =>
+        new(time.GetTimestamp() + (long)(timeout.TotalSeconds * time.TimestampFrequency));
 
     /// <summary>Returns the earlier of two deadlines.</summary>
     public Deadline Min(Deadline other) => other.Timestamp < Timestamp ? other : this;
@@ -25,7 +22,6 @@ public readonly record struct Deadline(long Timestamp)
     /// <summary>Returns the time until the deadline; zero if it has passed.</summary>
     public TimeSpan Remaining(TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(time);
         var remaining = time.GetElapsedTime(time.GetTimestamp(), Timestamp);
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }

@@ -76,7 +76,6 @@ public sealed class PackedCache(long maxSizeBytes)
     /// <returns>False if the entry would take more than half of the cache. The key then has none.</returns>
     public bool TrySet(Key key, ReadOnlySpan<byte> value, (object Value, long SizeBytes)? attachment = null)
     {
-        ArgumentNullException.ThrowIfNull(key);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueSizeBytes, nameof(value));
         var header = new Header(key.RingPosition, (ushort)key.Utf8.Length, (ushort)value.Length, attachment is not null);
         var sizeBytes = header.EntrySizeBytes + IndexEntrySizeBytes + (attachment?.SizeBytes ?? 0);
@@ -119,7 +118,6 @@ public sealed class PackedCache(long maxSizeBytes)
     /// <returns>The key's entry; empty if it has none.</returns>
     private Span<byte> Find(Key key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         if (!_positions.TryGetValue(key.RingPosition, out var position))
         {
             return [];

@@ -36,8 +36,6 @@ public sealed class IndexedPath : IEquatable<IndexedPath>
     /// </summary>
     public void AddTerms(DottedVersionVectorSet record, ICollection<long> terms)
     {
-        ArgumentNullException.ThrowIfNull(record);
-        ArgumentNullException.ThrowIfNull(terms);
         foreach (var sibling in record.Siblings)
         {
             foreach (var term in TermsOf(ValueFilter.WithoutDaprEnvelope(sibling.Value.Span)))

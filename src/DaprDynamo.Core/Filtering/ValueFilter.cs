@@ -56,7 +56,6 @@ public sealed class ValueFilter
     /// <summary>Returns whether any value of a record matches. The caller removes expired values first, if they must not count.</summary>
     public bool Matches(DottedVersionVectorSet record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         foreach (var sibling in record.Siblings)
         {
             if (Matches(sibling.Value.Span))
@@ -86,11 +85,8 @@ public sealed class ValueFilter
     /// whole filter requires, or from alternatives of such equalities.
     /// </summary>
     /// <returns>No terms if an index on the path cannot serve the filter.</returns>
-    public ImmutableArray<long> RequiredTerms(IndexedPath path)
-    {
-        ArgumentNullException.ThrowIfNull(path);
-        return _root.Test.RequiredTerms(path) is { Length: <= MaxRequiredTerms } terms ? terms : [];
-    }
+    public ImmutableArray<long> RequiredTerms(IndexedPath path) =>
+        _root.Test.RequiredTerms(path) is { Length: <= MaxRequiredTerms } terms ? terms : [];
 
     internal static ReadOnlySpan<byte> WithoutDaprEnvelope(ReadOnlySpan<byte> value)
     {

@@ -20,22 +20,16 @@ public static class ChangeRecording
 
     /// <summary>Gives the planned steps their time, when the record is published.</summary>
     /// <returns>The same instance if it has no such step.</returns>
-    public static MemberRecord WithChangeTimes(this MemberRecord record, long nowMs)
-    {
-        ArgumentNullException.ThrowIfNull(record);
-        return record.Changes.Any(static change => change.Steps[^1].AtMs == 0)
+    public static MemberRecord WithChangeTimes(this MemberRecord record, long nowMs) =>
+        record.Changes.Any(static change => change.Steps[^1].AtMs == 0)
             ? record with { Changes = [.. record.Changes.Select(change => change with { Steps = WithTimes(change.Steps, nowMs) })] }
             : record;
-    }
 
     /// <summary>Advances the unfinished change. There is none if release 0.7.0, which drops the changes, has written the record.</summary>
-    internal static MemberRecord WithChangeAt(this MemberRecord record, ChangeStage stage)
-    {
-        ArgumentNullException.ThrowIfNull(record);
-        return record.Changes is [.., { HasEnded: false } open]
+    internal static MemberRecord WithChangeAt(this MemberRecord record, ChangeStage stage) =>
+        record.Changes is [.., { HasEnded: false } open]
             ? record.WithLastChange(open with { Steps = open.Steps.Add(new(stage, AtMs: 0)) })
             : record;
-    }
 
     /// <summary>Records that a new member begins to copy its partitions.</summary>
     internal static MemberRecord WithJoinCopying(this MemberRecord record)

@@ -15,9 +15,5 @@ public sealed record MemberProcess(
     private (ulong, bool, int, bool, long, ulong) Rank => (Incarnation, IsEstablished, SupporterCount, !IsRestored, -StartedAtMs, RunId);
 
     /// <summary>Returns whether this process continues if it meets the other. That is true for exactly one of the two.</summary>
-    public bool Outranks(MemberProcess other)
-    {
-        ArgumentNullException.ThrowIfNull(other);
-        return Rank.CompareTo(other.Rank) > 0;
-    }
+    public bool Outranks(MemberProcess other) => Rank.CompareTo(other.Rank) > 0;
 }

@@ -12,7 +12,6 @@ public static class RingPlans
     /// <summary>Returns the member record of a cluster's first member, which owns the whole ring.</summary>
     public static MemberRecord Bootstrap(PartitionSpace space, int replicas, MemberRecord first)
     {
-        ArgumentNullException.ThrowIfNull(first);
         var tokens = TokenClaim.ChooseTokensForJoin(space, replicas, [], first.NodeId, first.Zone);
         var creator = first.WithNextRingChangeStep() with { State = MemberState.Ready, Tokens = tokens, Changes = [] };
         return creator.WithNewChange(ChangeKind.Creation, ChangeStage.Completed);
@@ -25,7 +24,6 @@ public static class RingPlans
         PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer,
         MemberRecord? replaced = null, bool mayStartFirstZone = false)
     {
-        ArgumentNullException.ThrowIfNull(newcomer);
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
         var replacedZone = replaced is null ? null : ZoneTable.NewestIn(records, _ => true)?.ZoneOverriding(replaced) ?? replaced.Zone;
         var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone, mayStartFirstZone);
@@ -47,7 +45,6 @@ public static class RingPlans
     /// <exception cref="InvalidOperationException">The dead member is not in the ring.</exception>
     public static MemberRecord Replace(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string deadId)
     {
-        ArgumentNullException.ThrowIfNull(newcomer);
         var dead = RingMembersAfterAllChanges(records).FirstOrDefault(member => member.NodeId == deadId)
             ?? throw new InvalidOperationException($"{deadId} is not in the ring.");
         var joining = ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone, mayStartFirstZone: false).WithNextRingChangeStep() with
@@ -67,7 +64,6 @@ public static class RingPlans
     /// <exception cref="InvalidOperationException">The member is not in the ring, or is its only member.</exception>
     public static MemberRecord Leave(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord leaver)
     {
-        ArgumentNullException.ThrowIfNull(leaver);
         var members = RingMembersAfterAllChanges(records);
         if (members.Count < 2)
         {
@@ -102,7 +98,6 @@ public static class RingPlans
     /// <exception cref="InvalidOperationException">The member is the only one in the ring.</exception>
     public static MemberRecord Remove(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord dead)
     {
-        ArgumentNullException.ThrowIfNull(dead);
         var resolved = dead switch
         {
             { State: not MemberState.Ready } or { RingChangePhase: ChangePhase.None } => dead,
@@ -144,8 +139,6 @@ public static class RingPlans
     /// <returns>Null if the member has already left, or has rejoined with a higher incarnation than the one that was replaced.</returns>
     public static MemberRecord? MarkReplaced(MemberRecord dead, MemberRecord successor)
     {
-        ArgumentNullException.ThrowIfNull(dead);
-        ArgumentNullException.ThrowIfNull(successor);
         if (!dead.IsInCluster || dead.Incarnation > successor.ReplacedMemberIncarnation)
         {
             return null;
@@ -169,12 +162,9 @@ public static class RingPlans
     /// entry. If another node replaced the member while it was down, the result is also higher than the member's number at that time,
     /// because peers would otherwise keep excluding the member from the ring.
     /// </summary>
-    public static ulong IncarnationForRejoin(IEnumerable<MemberRecord> records, MemberRecord earlier)
-    {
-        ArgumentNullException.ThrowIfNull(earlier);
-        return records.Where(record => record.Replaces == earlier.NodeId).Select(successor => successor.ReplacedMemberIncarnation + 1)
+    public static ulong IncarnationForRejoin(IEnumerable<MemberRecord> records, MemberRecord earlier) =>
+        records.Where(record => record.Replaces == earlier.NodeId).Select(successor => successor.ReplacedMemberIncarnation + 1)
             .Append(earlier.Incarnation).Max();
-    }
 
     /// <summary>
     /// Returns the member record that starts the next ring change of a rebalance. The first change applies the configured zones, if they
@@ -183,8 +173,6 @@ public static class RingPlans
     /// <returns>Null if the ring is balanced, or if no token move improves the balance.</returns>
     public static MemberRecord? Rebalance(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records)
     {
-        ArgumentNullException.ThrowIfNull(space);
-        ArgumentNullException.ThrowIfNull(records);
         if (ZonePlans.ApplyConfiguredZones(records) is { } zoneChange)
         {
             return zoneChange;
@@ -226,20 +214,16 @@ public static class RingPlans
     /// <summary>
     /// Returns the member record that advances a ring change to its second phase, in which reads go to the partitions' new owners.
     /// </summary>
-    public static MemberRecord SwitchReadsToNewOwners(MemberRecord changing)
-    {
-        ArgumentNullException.ThrowIfNull(changing);
-        return changing.WithNextRingChangeStep().WithChangeAt(ChangeStage.Switched) with
+    public static MemberRecord SwitchReadsToNewOwners(MemberRecord changing) =>
+        changing.WithNextRingChangeStep().WithChangeAt(ChangeStage.Switched) with
         {
             RingChangePhase = ChangePhase.Switched,
             State = changing.State == MemberState.Pending ? MemberState.Ready : changing.State,
         };
-    }
 
     /// <summary>Returns the member record that completes the member's ring change.</summary>
     public static MemberRecord FinishRingChange(MemberRecord changing)
     {
-        ArgumentNullException.ThrowIfNull(changing);
         var done = changing.WithNextRingChangeStep().WithChangeAt(ChangeStage.Completed) with
         {
             RingChangePhase = ChangePhase.None,
@@ -267,7 +251,6 @@ public static class RingPlans
     /// <summary>Returns the member record with which a New or Pending member abandons its join and leaves the cluster.</summary>
     public static MemberRecord CancelJoin(MemberRecord joiner)
     {
-        ArgumentNullException.ThrowIfNull(joiner);
         var outsideRing = joiner.State == MemberState.Pending ? RevertRingChange(joiner) : joiner.WithNextVersion();
         return outsideRing.WithChangeAt(ChangeStage.Cancelled) with { State = MemberState.Left, Replaces = null };
     }
@@ -279,7 +262,6 @@ public static class RingPlans
     /// <returns>Null if there are no tokens to add, or if the member is not ready or has a ring change in progress.</returns>
     public static MemberRecord? AdoptTransferredTokens(IReadOnlyCollection<MemberRecord> records, MemberRecord successor)
     {
-        ArgumentNullException.ThrowIfNull(successor);
         if (successor.State != MemberState.Ready || successor.RingChangePhase != ChangePhase.None)
         {
             return null;
@@ -300,7 +282,6 @@ public static class RingPlans
     /// <returns>The successor's ID; null if there is none.</returns>
     public static string? FindSuccessorWithUnadoptedTokens(IReadOnlyCollection<MemberRecord> records, MemberRecord departed)
     {
-        ArgumentNullException.ThrowIfNull(departed);
         foreach (var transfer in departed.TokenSuccessors)
         {
             var successor = records.FirstOrDefault(record => record.NodeId == transfer.SuccessorId);
@@ -317,10 +298,8 @@ public static class RingPlans
     internal static IReadOnlyList<RingMember> RingMembersAfterAllChanges(IReadOnlyCollection<MemberRecord> records) =>
         RingTransition.RingMembersOf(records, _ => true);
 
-    private static MemberRecord RevertRingChange(MemberRecord changing)
-    {
-        ArgumentNullException.ThrowIfNull(changing);
-        return changing.WithNextRingChangeStep() with
+    private static MemberRecord RevertRingChange(MemberRecord changing) =>
+        changing.WithNextRingChangeStep() with
         {
             State = changing.State == MemberState.Pending ? MemberState.New : MemberState.Ready,
             RingChangePhase = ChangePhase.None,
@@ -333,7 +312,6 @@ public static class RingPlans
             IsRemovalForced = false,
             OwnersThatMissedTransfer = [],
         };
-    }
 
     /// <summary>
     /// Keeps one token per ring position, the one with the highest ownership version, and returns the kept tokens in ring order.

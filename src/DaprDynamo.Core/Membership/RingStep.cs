@@ -49,7 +49,6 @@ public sealed record RingStep(ulong Epoch, ulong Digest)
     /// <summary>Computes the step from all member records, and from the rings that they yield.</summary>
     public static RingStep Of(IReadOnlyCollection<MemberRecord> records, RingTransition rings)
     {
-        ArgumentNullException.ThrowIfNull(rings);
         var (from, to) = (rings.OldRing, rings.NewRing);
         var counts = records.ToDictionary(record => record.NodeId, record => record.RingChangeStepCount, StringComparer.Ordinal);
         var step = new RingStep(counts.Values.Aggregate(0UL, (sum, count) => sum + count), DigestOf(counts, from, rings.ReadRing, to));
@@ -72,18 +71,14 @@ public sealed record RingStep(ulong Epoch, ulong Digest)
     }
 
     /// <summary>Returns where this step, which a peer may have sent, stands in relation to a node's own.</summary>
-    public RingRelation RelationTo(RingStep own)
+    public RingRelation RelationTo(RingStep own) => this switch
     {
-        ArgumentNullException.ThrowIfNull(own);
-        return this switch
-        {
-            { Digest: 0 } => RelationByEpochTo(own),
-            _ when Digest == own.Digest => RingRelation.Same,
-            _ when Precedes(own) => RingRelation.Previous,
-            _ when own.Precedes(this) => RingRelation.Next,
-            _ => RingRelation.Unrelated,
-        };
-    }
+        { Digest: 0 } => RelationByEpochTo(own),
+        _ when Digest == own.Digest => RingRelation.Same,
+        _ when Precedes(own) => RingRelation.Previous,
+        _ when own.Precedes(this) => RingRelation.Next,
+        _ => RingRelation.Unrelated,
+    };
 
     private bool Precedes(RingStep later) => later.PreviousDigest == Digest || EndDigest == later.Digest;
 

@@ -57,7 +57,6 @@ public sealed class RingTransition
     /// <param name="records">All member records, each member once.</param>
     public static RingTransition Of(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records)
     {
-        ArgumentNullException.ThrowIfNull(records);
         var from = PlacementOf(_ => false);
         if (records.All(record => record.RingChangePhase == ChangePhase.None))
         {

@@ -18,7 +18,6 @@ public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds,
     /// <param name="records">The member records from which that ring was computed.</param>
     public static ImmutableArray<ZoneExposure> Of(Placement placement, IEnumerable<MemberRecord> records)
     {
-        ArgumentNullException.ThrowIfNull(placement);
         var zones = ZonePlans.ConfiguredZonesOf(placement.Members, records).ToImmutableSortedDictionary(
             pair => pair.Key, pair => ZonePlans.IsUnset(pair.Value) ? ZonePlans.DefaultZone : pair.Value, StringComparer.Ordinal);
         return

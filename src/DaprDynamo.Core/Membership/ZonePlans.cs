@@ -34,7 +34,6 @@ public static class ZonePlans
     /// <returns>The next version of the record; null if it is up to date, or the member has left or is being removed.</returns>
     public static MemberRecord? UpdateOwnZone(IReadOnlyCollection<MemberRecord> records, MemberRecord own, string setting)
     {
-        ArgumentNullException.ThrowIfNull(own);
         var updated = own switch
         {
             { IsRemoved: true } or { IsInCluster: false } => own,

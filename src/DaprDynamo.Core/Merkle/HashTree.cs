@@ -38,11 +38,7 @@ public sealed class HashTree
     /// <summary>
     /// Returns the index of a key's leaf. It uses the low bits of the key's hash, because all keys of a partition share the high bits.
     /// </summary>
-    public static int LeafIndexOf(Key key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return (int)(key.RingPosition % LeafCount);
-    }
+    public static int LeafIndexOf(Key key) => (int)(key.RingPosition % LeafCount);
 
     /// <summary>Returns whether a mask of leaves includes the leaf with the given index.</summary>
     public static bool Includes(ulong leaves, int leafIndex) => (leaves >> leafIndex & 1) == 1;
@@ -50,8 +46,6 @@ public sealed class HashTree
     /// <summary>Returns a mask in which bit i is set if the two trees differ in leaf i.</summary>
     public static ulong DifferingLeavesMask(HashTree left, HashTree right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         var different = 0UL;
         for (var leaf = 0; leaf < LeafCount; leaf++)
         {

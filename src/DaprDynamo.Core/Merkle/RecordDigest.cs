@@ -18,8 +18,6 @@ public static class RecordDigest
     /// <summary>Returns the digest of a record; 0 for an empty record.</summary>
     public static ulong Of(Key key, DottedVersionVectorSet versions)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(versions);
         if (versions.IsEmpty)
         {
             return 0;

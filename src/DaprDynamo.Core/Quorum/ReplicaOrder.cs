@@ -26,7 +26,6 @@ public static class ReplicaOrder
     /// <summary>Moves slow replicas to the end. The others stay in order, so that the same replicas usually serve a key.</summary>
     public static ImmutableArray<string> MoveSlowToEnd(IReadOnlyCollection<ReplicaLatency> replicas)
     {
-        ArgumentNullException.ThrowIfNull(replicas);
         if (replicas.Count == 0)
         {
             return [];

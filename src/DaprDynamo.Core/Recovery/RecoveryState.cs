@@ -118,14 +118,11 @@ public sealed record RecoveryState
     /// <summary>Creates the state of a starting process. It is the restore point for each peer without an earlier one.</summary>
     /// <param name="self">The node's stored member record; null if it has none.</param>
     /// <param name="peerIds">The other members in the stored membership; null if the node has never belonged to a cluster.</param>
-    public static RecoveryState Start(DiskWatermarks saved, TransferTask transfer, MemberRecord? self, ImmutableArray<string>? peerIds)
-    {
-        ArgumentNullException.ThrowIfNull(saved);
-        return new(RollbackDetection.Start(saved, self, peerIds), transfer)
+    public static RecoveryState Start(DiskWatermarks saved, TransferTask transfer, MemberRecord? self, ImmutableArray<string>? peerIds) =>
+        new(RollbackDetection.Start(saved, self, peerIds), transfer)
         {
             HasCompletedCheck = peerIds is null or [] || self is not { IsInCluster: true },
         };
-    }
 
     /// <summary>Checks the invariants. Each holds after <see cref="Start"/>, whatever an earlier process or release has stored.</summary>
     /// <returns>A sentence that names the first broken invariant; null if all hold.</returns>

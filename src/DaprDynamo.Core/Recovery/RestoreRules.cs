@@ -30,7 +30,6 @@ public static class RestoreRules
     /// <returns>The replicas' IDs; empty if all values must be kept; null if the result depends on an unresponsive replica.</returns>
     public static ImmutableArray<string>? SelectReferenceReplicas(IReadOnlyDictionary<string, ReplicaEvidence> otherReplicas)
     {
-        ArgumentNullException.ThrowIfNull(otherReplicas);
         var evidence = otherReplicas.Values;
         if (evidence.Contains(ReplicaEvidence.Unknown) && !evidence.Contains(ReplicaEvidence.HasReceivedAll))
         {
@@ -51,9 +50,6 @@ public static class RestoreRules
     public static DottedVersionVectorSet WithoutReapedValues(
         DottedVersionVectorSet restored, DottedVersionVectorSet reference, Func<Dot, bool> mayBeNew)
     {
-        ArgumentNullException.ThrowIfNull(restored);
-        ArgumentNullException.ThrowIfNull(reference);
-
         // Reaping removes a whole record, so a value that has survived since the copy shows that the key was not reaped.
         var hasSurvivor = reference.Siblings.Any(sibling => restored.Context.Contains(sibling.Dot) && !mayBeNew(sibling.Dot));
         var reaped = restored.Siblings.Select(static sibling => sibling.Dot)

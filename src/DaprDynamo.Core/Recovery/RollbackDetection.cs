@@ -132,7 +132,6 @@ public sealed record RollbackDetection
     /// <param name="historyId">A random number that no earlier process has used.</param>
     public RollbackDetection WithResolvedRollback(ImmutableDictionary<string, RollbackWitness> handled, ulong historyId)
     {
-        ArgumentNullException.ThrowIfNull(handled);
         var highest = handled.Values.Select(static witness => witness.Remembered.Latest).Append(Watermarks.Own).Max();
 
         // Begin at most one new history. A second process with this node's ID causes endless reports, which would use up the histories.

@@ -80,7 +80,6 @@ public sealed class KeyPageBuilder<T>
     /// <param name="scannedUpTo">The position up to which the batch is complete; null if it reaches the end of the range.</param>
     public void Add(IEnumerable<T> batch, Key? scannedUpTo)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         var countBefore = Count;
         foreach (var listed in batch.Where(listed => !IsInLastFolder(_keyOf(listed))))
         {

@@ -16,8 +16,6 @@ internal static class LeavePlan
     public static ImmutableArray<RingMember> AssignPartitionsToSuccessors(
         PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> members, string leaverId)
     {
-        ArgumentNullException.ThrowIfNull(space);
-        ArgumentNullException.ThrowIfNull(members);
         var ring = new RingOwners(space, replicas, members);
         var leaver = ring.IndexOf(leaverId);
         var successors = Enumerable.Range(0, ring.Members.Count).Where(member => member != leaver).ToArray();

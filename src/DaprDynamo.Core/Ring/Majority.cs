@@ -27,7 +27,6 @@ public static class Majority
     public static bool IsReachedBy<TState>(
         ImmutableArray<ImmutableArray<string>> replicaSets, TState state, Func<TState, string, bool> includes, int quorumSize)
     {
-        ArgumentNullException.ThrowIfNull(includes);
         foreach (var group in replicaSets)
         {
             var count = 0;

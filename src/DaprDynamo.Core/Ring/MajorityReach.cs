@@ -17,7 +17,6 @@ public readonly record struct MajorityReach(int ReachedPartitionCount, int Parti
     /// <summary>Counts the partitions of a placement whose replicas are mostly reachable.</summary>
     public static MajorityReach Of(Placement placement, Func<string, bool> isReachable)
     {
-        ArgumentNullException.ThrowIfNull(placement);
         var reachable = placement.Members.Select(member => member.NodeId).Where(isReachable).ToHashSet(StringComparer.Ordinal);
         var reached = Enumerable.Range(0, placement.PartitionSpace.Count)
             .Select(partition => placement.PreferenceListOf(partition).ReplicaIds)

@@ -18,9 +18,6 @@ public static class PartitionCover
     public static ImmutableDictionary<string, ImmutableArray<int>> AssignPartitionsToMembers(
         IEnumerable<int> partitions, Func<int, IEnumerable<string>> replicasOf, IReadOnlyList<string> candidates)
     {
-        ArgumentNullException.ThrowIfNull(partitions);
-        ArgumentNullException.ThrowIfNull(replicasOf);
-        ArgumentNullException.ThrowIfNull(candidates);
         var uncoveredByMember = candidates.ToDictionary(nodeId => nodeId, _ => new List<int>(), StringComparer.Ordinal);
         List<int> sorted = [.. partitions];
         sorted.Sort();

@@ -35,11 +35,7 @@ public sealed record PartitionSpace
     public int Count { get; }
 
     /// <summary>Returns the zero-based index of the partition that contains a key.</summary>
-    public int PartitionOf(Key key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return PartitionAt(key.RingPosition);
-    }
+    public int PartitionOf(Key key) => PartitionAt(key.RingPosition);
 
     // Take the top bits of the hash. Return 0 explicitly if there is only one partition: that case needs a shift by 64, which C# treats as
     // a shift by 0.

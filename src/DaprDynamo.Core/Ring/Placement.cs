@@ -47,7 +47,6 @@ public sealed class Placement
     /// <exception cref="ArgumentException">A member is listed twice, or has a token outside the partition space.</exception>
     public static Placement Of(PartitionSpace space, int replicas, IEnumerable<RingMember> members)
     {
-        ArgumentNullException.ThrowIfNull(space);
         ArgumentOutOfRangeException.ThrowIfLessThan(replicas, 1);
         ImmutableArray<RingMember> sorted = [.. members.OrderBy(member => member.NodeId, StringComparer.Ordinal)];
         for (var i = 0; i < sorted.Length; i++)

@@ -36,11 +36,8 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
         [.. GainedReplicas.Where(gain => gain.NodeId == nodeId).Select(gain => gain.Partition)];
 
     /// <summary>Computes the difference between two placements of the same partition space.</summary>
-    public static PlacementChange Between(Placement before, Placement after)
-    {
-        ArgumentNullException.ThrowIfNull(before);
-        ArgumentNullException.ThrowIfNull(after);
-        return new(
+    public static PlacementChange Between(Placement before, Placement after) =>
+        new(
         [
             .. from partition in Enumerable.Range(0, after.PartitionSpace.Count)
                let owners = before.PreferenceListOf(partition).ReplicaIds
@@ -52,17 +49,13 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
             PartitionsWithFewerReplicas = [.. Enumerable.Range(0, after.PartitionSpace.Count).Where(partition =>
                 after.PreferenceListOf(partition).ReplicaIds.Length < before.PreferenceListOf(partition).ReplicaIds.Length)],
         };
-    }
 
     /// <summary>
     /// Returns the minimum number of partition replicas that any plan for a join must copy, which is the new member's fair share.
     /// </summary>
     /// <param name="after">The placement that includes the new member.</param>
-    public static double MinMovesForJoin(Placement after)
-    {
-        ArgumentNullException.ThrowIfNull(after);
-        return after.PartitionSpace.Count * (double)Math.Min(after.ReplicationFactor, after.Members.Length) / after.Members.Length;
-    }
+    public static double MinMovesForJoin(Placement after) =>
+        after.PartitionSpace.Count * (double)Math.Min(after.ReplicationFactor, after.Members.Length) / after.Members.Length;
 
     /// <summary>
     /// Returns the minimum number of partition replicas that any plan for a leave must copy: all that the leaving member stores, or 0 if
@@ -70,12 +63,9 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
     /// </summary>
     /// <param name="before">The placement that includes the leaving member.</param>
     /// <param name="nodeId">The ID of the leaving member.</param>
-    public static int MinMovesForLeave(Placement before, string nodeId)
-    {
-        ArgumentNullException.ThrowIfNull(before);
-        return before.Members.Length <= before.ReplicationFactor
+    public static int MinMovesForLeave(Placement before, string nodeId) =>
+        before.Members.Length <= before.ReplicationFactor
             ? 0
             : Enumerable.Range(0, before.PartitionSpace.Count).Count(
                 partition => before.PreferenceListOf(partition).ReplicaIds.Contains(nodeId));
-    }
 }

@@ -11,8 +11,6 @@ public static class ProposerOrder
     /// <summary>Returns the replicas that also replicate the key's group, in the group's order, and then the others.</summary>
     public static ImmutableArray<string> Of(Key key, Placement placement)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(placement);
         var space = placement.PartitionSpace;
         var replicaIds = placement.PreferenceListOf(space.PartitionOf(key)).ReplicaIds;
         if (key.FindGroupPosition() is not { } position)

@@ -25,18 +25,10 @@ public readonly record struct ScanRange(Key? Prefix = null, Key? After = null) :
         IsReversed && x is not null && y is not null ? y.CompareTo(x) : Comparer<Key>.Default.Compare(x, y);
 
     /// <summary>Returns whether the listing has yet to return a key.</summary>
-    public bool Contains(Key key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return key.StartsWith(Prefix) && !IsBelow(key) && !IsAbove(key) && Compare(key, After) > 0;
-    }
+    public bool Contains(Key key) => key.StartsWith(Prefix) && !IsBelow(key) && !IsAbove(key) && Compare(key, After) > 0;
 
     /// <summary>Returns whether a key lies beyond the range, and so do all that follow it.</summary>
-    public bool EndsBefore(Key key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return IsReversed ? IsBelow(key) : IsAbove(key);
-    }
+    public bool EndsBefore(Key key) => IsReversed ? IsBelow(key) : IsAbove(key);
 
     /// <summary>Returns the rest of the range.</summary>
     public ScanRange ContinueAfter(Key? position) => this with { After = position };

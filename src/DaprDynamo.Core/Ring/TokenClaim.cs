@@ -18,8 +18,6 @@ public static class TokenClaim
     public static ImmutableArray<Token> ChooseTokensForJoin(
         PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> existing, string nodeId, string zone)
     {
-        ArgumentNullException.ThrowIfNull(space);
-        ArgumentNullException.ThrowIfNull(existing);
         var ring = new RingOwners(space, replicas, [.. existing, new RingMember(nodeId, zone, [])]);
         var newcomer = ring.IndexOf(nodeId);
         var share = ring.PartitionCount / ring.Members.Count;

@@ -33,7 +33,6 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
         ReadOnlySpan<TransactionOperation> operations, DottedVersionVectorSet current, Dot dot, bool fillsCounterGaps,
         PatchCache? cache = null)
     {
-        ArgumentNullException.ThrowIfNull(current);
         var record = current;
         PatchBudget? budget = null;
         PatchOutcome? patched = null;
@@ -81,7 +80,6 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
     /// <param name="current">The key's record, which may have changed since.</param>
     public static DottedVersionVectorSet VersionOf(Receipt receipt, DottedVersionVectorSet current)
     {
-        ArgumentNullException.ThrowIfNull(current);
         if (receipt.Write is not { } dot)
         {
             return DottedVersionVectorSet.Empty;

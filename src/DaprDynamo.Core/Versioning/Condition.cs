@@ -27,7 +27,6 @@ public sealed record Condition(ValueRequirement Requirement)
     /// <summary>Whether a record meets the condition.</summary>
     public bool IsMetBy(DottedVersionVectorSet record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         if ((Requirement == ValueRequirement.Present && !record.IsLive) || (Requirement == ValueRequirement.Absent && record.IsLive))
         {
             return false;

@@ -40,7 +40,6 @@ public sealed class ContextTokens
     /// <summary>Encodes and signs a key's causal context.</summary>
     public string Encode(Key key, VersionVector context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         var message = BeginSignedMessage(key);
         var tokenOffset = message.WrittenCount;
         message.Write([FormatVersion]);
@@ -78,7 +77,6 @@ public sealed class ContextTokens
     /// <summary>Returns this thread's buffer with the start of the signed message: the key and its length. The token follows.</summary>
     private static ArrayBufferWriter<byte> BeginSignedMessage(Key key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         if (_messageBuffer is not { Capacity: <= MaxRetainedBufferSizeBytes })
         {
             _messageBuffer = new(256);

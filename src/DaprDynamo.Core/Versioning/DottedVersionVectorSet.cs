@@ -104,7 +104,6 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// <exception cref="ArgumentException">A sibling's dot is not in the context, or occurs twice.</exception>
     public static DottedVersionVectorSet FromParts(VersionVector context, ImmutableArray<Sibling> siblings)
     {
-        ArgumentNullException.ThrowIfNull(context);
         // Sort the siblings by dot. This allocates no second array if they are already in order.
         var sorted = siblings.Sort(DotOrder);
         for (var i = 0; i < sorted.Length; i++)
@@ -207,7 +206,6 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// </summary>
     public bool HasOverwrittenOrDeletedAnyOf(VersionVector writes)
     {
-        ArgumentNullException.ThrowIfNull(writes);
         foreach (var asked in writes.Ranges)
         {
             foreach (var known in Context.Ranges)
@@ -244,7 +242,6 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     public DottedVersionVectorSet Write(
         VersionVector seen, Actor actor, ReadOnlyMemory<byte> value, out VersionVector writerContext, long expiresAtMs = 0)
     {
-        ArgumentNullException.ThrowIfNull(seen);
         var dot = new Dot(actor, Math.Max(seen.HighestCounterOf(actor), Context.HighestCounterOf(actor)) + 1);
         var written = new Sibling(dot, value, VersionVectorCodec.HashOf(seen)) { ExpiresAtMs = expiresAtMs };
         var unseen = UnseenSiblings(seen);
@@ -269,18 +266,13 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// Returns the record without the siblings that the deleting client has read. Siblings that were written concurrently survive.
     /// </summary>
     /// <param name="seen">The causal context that the deleting client read.</param>
-    public DottedVersionVectorSet Delete(VersionVector seen)
-    {
-        ArgumentNullException.ThrowIfNull(seen);
-        return new(Context.Merge(seen), UnseenSiblings(seen));
-    }
+    public DottedVersionVectorSet Delete(VersionVector seen) => new(Context.Merge(seen), UnseenSiblings(seen));
 
     /// <summary>
     /// Merges two replicas' records. Returns this instance if the other record adds nothing, so that a store can skip the write.
     /// </summary>
     public DottedVersionVectorSet Merge(DottedVersionVectorSet other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         // Fast path: usually one record already includes the other.
         if (Includes(other))
         {

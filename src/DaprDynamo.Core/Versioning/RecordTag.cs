@@ -22,7 +22,6 @@ public readonly record struct RecordTag(ulong High, ulong Low)
     /// <summary>Computes the tag of a record; null if the key has no value.</summary>
     public static RecordTag? Of(DottedVersionVectorSet record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         if (!record.IsLive)
         {
             return null;

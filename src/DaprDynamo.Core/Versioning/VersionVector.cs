@@ -93,7 +93,6 @@ public sealed class VersionVector : IEquatable<VersionVector>
     /// <summary>Whether this vector contains every write of the other.</summary>
     public bool Descends(VersionVector other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         var next = 0;
         foreach (var range in other.Ranges)
         {
@@ -117,7 +116,6 @@ public sealed class VersionVector : IEquatable<VersionVector>
     /// <summary>Returns the union of both vectors.</summary>
     public VersionVector Merge(VersionVector other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         if (Descends(other))
         {
             return this;
