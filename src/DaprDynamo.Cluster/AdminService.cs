@@ -15,14 +15,9 @@ namespace DaprDynamo.Cluster;
 public sealed class AdminService
 {
     private readonly NodeContext _node;
-    private readonly IRecordIndex _index;
-    private readonly HintStore _hints;
-    private readonly LostRecordLedger _losses;
-    private readonly FailureDetector _detector;
-    private readonly PeerStatusTable _statuses;
-    private readonly RoundTripTable _roundTrips;
+    private readonly LocalState _local;
+    private readonly PeerServices _peers;
     private readonly RingMaintenance _ring;
-    private readonly RingChangeCoordinator _ringChanges;
     private readonly ReplicaMaintenance _maintenance;
     private readonly HealthMonitoring _health;
     private readonly RemovedMemberMonitor _removedMembers;
@@ -37,22 +32,16 @@ public sealed class AdminService
         RemovedMemberMonitor removedMembers)
     {
         _node = node;
-        _index = local.Records.Index;
-        _hints = local.Hints;
-        _losses = local.Losses;
-        _detector = peers.Detector;
-        _statuses = peers.Statuses;
-        _roundTrips = peers.RoundTrips;
-        Reports = peers.Reports;
+        _local = local;
+        _peers = peers;
         _ring = ring;
-        _ringChanges = ring.Coordinator;
         _maintenance = maintenance;
         _health = health;
         _removedMembers = removedMembers;
     }
 
     /// <summary>Shares the host's reports with the other members.</summary>
-    public ReportExchange Reports { get; }
+    public ReportExchange Reports => _peers.Reports;
 
     /// <summary>The node's counters since it started.</summary>
     public NodeStatistics Statistics => _node.Statistics;
@@ -71,16 +60,17 @@ public sealed class AdminService
 
     /// <summary>The root of each partition's hash tree; null while the store is building its index.</summary>
     public IReadOnlyList<ulong?> HashTreeRoots =>
-        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _index.SummaryOf(partition)?.Tree.Root)];
+        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _local.Records.Index.SummaryOf(partition)?.Tree.Root)];
 
     /// <summary>The number of keys that have expired but are still stored. The store's own key count includes them.</summary>
-    public long ExpiredKeyCount => Enumerable.Range(0, _node.Space.Count).Sum(partition => _index.SummaryOf(partition)?.ExpiredCount ?? 0);
+    public long ExpiredKeyCount =>
+        Enumerable.Range(0, _node.Space.Count).Sum(partition => _local.Records.Index.SummaryOf(partition)?.ExpiredCount ?? 0);
 
     /// <summary>How far the background check for corrupt data has come.</summary>
     public ScrubProgress ScrubProgress => _maintenance.Scrubber.Progress;
 
     /// <summary>The corrupt records of this node that no replica could restore.</summary>
-    public LostRecords LostRecords => _losses.Current;
+    public LostRecords LostRecords => _local.Losses.Current;
 
     /// <summary>The violations of internal invariants since the node started; null if there were none.</summary>
     public ViolationSummary? Violations => _node.Violations.Summary;
@@ -94,16 +84,16 @@ public sealed class AdminService
     /// <summary>
     /// A message that says what this node's own ring change (a join, leave or removal) is waiting for; null if it is not waiting.
     /// </summary>
-    public string? RingChangeWaitReason => _ringChanges.WaitReason;
+    public string? RingChangeWaitReason => _ring.Coordinator.WaitReason;
 
     /// <summary>A message about each member that was removed but is running, by the member's ID.</summary>
     public IReadOnlyDictionary<string, string> RemovedMemberWarnings => _removedMembers.Warnings;
 
     /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
-    public bool IsLeaveRequested => _ringChanges.IsLeaveRequested;
+    public bool IsLeaveRequested => _ring.Coordinator.IsLeaveRequested;
 
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
-    public bool HasLeftCluster => _ringChanges.HasLeftCluster;
+    public bool HasLeftCluster => _ring.Coordinator.HasLeftCluster;
 
     /// <summary>
     /// Requests that this node transfer all its partitions to the other members and leave the cluster. If the node restarts before the
@@ -111,22 +101,22 @@ public sealed class AdminService
     /// </summary>
     /// <param name="isForced">Whether to leave even if the data will not fit on the other members.</param>
     /// <returns>Whether the request was accepted.</returns>
-    public Approval Leave(bool isForced = false) => _ringChanges.RequestLeave(isForced);
+    public Approval Leave(bool isForced = false) => _ring.Coordinator.RequestLeave(isForced);
 
     /// <summary>Cancels this node's leave, unless reads have already switched to the new owners.</summary>
     /// <returns>Granted if this node remains a member.</returns>
     /// <exception cref="StoreException">The cancellation could not be persisted, so the leave continues.</exception>
-    public Task<Approval> CancelLeaveAsync() => _ringChanges.CancelLeaveAsync();
+    public Task<Approval> CancelLeaveAsync() => _ring.Coordinator.CancelLeaveAsync();
 
     /// <summary>Removes a dead member from the cluster. The other members acquire its partitions.</summary>
     /// <param name="nodeId">The member.</param>
     /// <param name="isForced">Whether to proceed even if the member responds, or most members do not.</param>
     /// <returns><see cref="RingChangeStarted"/> or <see cref="RingChangeRejected"/>.</returns>
-    public Task<RingChangeResult> RemoveAsync(string nodeId, bool isForced) => _ringChanges.RemoveAsync(nodeId, isForced);
+    public Task<RingChangeResult> RemoveAsync(string nodeId, bool isForced) => _ring.Coordinator.RemoveAsync(nodeId, isForced);
 
     /// <summary>Starts one step of rebalancing. Call it again until the ring is balanced.</summary>
     /// <returns><see cref="RingChangeStarted"/>, <see cref="RingChangeRejected"/> or <see cref="RingAlreadyBalanced"/>.</returns>
-    public Task<RingChangeResult> RebalanceAsync() => _ringChanges.RebalanceAsync();
+    public Task<RingChangeResult> RebalanceAsync() => _ring.Coordinator.RebalanceAsync();
 
     /// <summary>
     /// Returns a member's last reported progress in copying partitions; <see cref="TransferProgress.None"/> if the member does not respond.
@@ -141,7 +131,7 @@ public sealed class AdminService
             return _ring.Status;
         }
 
-        return IsSuspect(nodeId) ? null : _statuses[nodeId];
+        return IsSuspect(nodeId) ? null : _peers.Statuses[nodeId];
     }
 
     /// <summary>Returns a member's latest health report; null if it does not respond.</summary>
@@ -152,27 +142,27 @@ public sealed class AdminService
             return _health.Readiness.CreateHealthReportFor(nodeId);
         }
 
-        return IsSuspect(nodeId) ? null : _statuses.HealthOf(nodeId);
+        return IsSuspect(nodeId) ? null : _peers.Statuses.HealthOf(nodeId);
     }
 
     /// <summary>Returns whether this node's failure detector suspects a member.</summary>
-    public bool IsSuspect(string nodeId) => _detector.IsSuspect(nodeId);
+    public bool IsSuspect(string nodeId) => _peers.Detector.IsSuspect(nodeId);
 
     /// <summary>Returns whether a member has responded to a heartbeat since this node started.</summary>
-    public bool HasEverResponded(string nodeId) => _statuses.LatestOf(nodeId) is not null;
+    public bool HasEverResponded(string nodeId) => _peers.Statuses.LatestOf(nodeId) is not null;
 
     /// <summary>
     /// Returns whether a member is this node, or is not suspect and has recently answered a heartbeat. A member that rejects this node is
     /// not suspect, because a rejection is a sign of life.
     /// </summary>
     public bool IsReachable(string nodeId) =>
-        nodeId == _node.SelfId || (!IsSuspect(nodeId) && _statuses.TimeSinceResponse(nodeId) <= _node.Options.UnreachableTimeout);
+        nodeId == _node.SelfId || (!IsSuspect(nodeId) && _peers.Statuses.TimeSinceResponse(nodeId) <= _node.Options.UnreachableTimeout);
 
     /// <summary>Returns the round-trip times of the heartbeats to which a member responded in the last minute, shortest first.</summary>
-    public IReadOnlyList<TimeSpan> ReadRoundTrips(string nodeId) => _roundTrips.ReadSorted(nodeId);
+    public IReadOnlyList<TimeSpan> ReadRoundTrips(string nodeId) => _peers.RoundTrips.ReadSorted(nodeId);
 
     /// <summary>Returns the shortest round trip of a heartbeat to a member in about the last day; null if it has never responded.</summary>
-    public TimeSpan? ReadShortestRoundTrip(string nodeId) => _roundTrips.ReadShortest(nodeId);
+    public TimeSpan? ReadShortestRoundTrip(string nodeId) => _peers.RoundTrips.ReadShortest(nodeId);
 
     /// <summary>
     /// Checks whether it is safe right now to stop this node, and whether it would be safe to lose its disk. Takes up to three seconds.
@@ -186,7 +176,8 @@ public sealed class AdminService
         _health.StopCheck.RunStopOnlyAsync(cancellationToken);
 
     /// <summary>Judges whether this node can stop by the latest heartbeats, which may be a few seconds old.</summary>
-    public StopVerdict EstimateStop() => _health.StopCheck.EstimateStop(nodeId => IsReachable(nodeId) ? _statuses.LatestOf(nodeId) : null);
+    public StopVerdict EstimateStop() =>
+        _health.StopCheck.EstimateStop(nodeId => IsReachable(nodeId) ? _peers.Statuses.LatestOf(nodeId) : null);
 
     /// <summary>
     /// Returns whether this node's copy of a partition holds every write that Paxos has chosen for the partition's keys. Only then may this
@@ -198,8 +189,8 @@ public sealed class AdminService
     /// <param name="total">The <see cref="LostRecords.Total"/> that the operator has seen.</param>
     /// <returns>False if the total differs, in which case nothing is acknowledged.</returns>
     /// <exception cref="StoreException">The acknowledgement could not be persisted.</exception>
-    public Task<bool> AcknowledgeLostRecordsAsync(long total) => _losses.AcknowledgeAsync(total);
+    public Task<bool> AcknowledgeLostRecordsAsync(long total) => _local.Losses.AcknowledgeAsync(total);
 
     /// <summary>Returns the number of hints that this node holds for each member. Members without hints are omitted.</summary>
-    public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync() => _hints.CountAsync();
+    public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync() => _local.Hints.CountAsync();
 }

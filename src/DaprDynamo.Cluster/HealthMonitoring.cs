@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Recovery;
 
 namespace DaprDynamo.Cluster;
@@ -10,14 +9,13 @@ namespace DaprDynamo.Cluster;
 internal sealed class HealthMonitoring
 {
     internal HealthMonitoring(
-        NodeContext node, IRecordStore store, LocalState local, PeerServices peers, MemberGossip gossip, RingMaintenance ring,
-        ReplicaMaintenance maintenance)
+        NodeContext node, LocalState local, PeerServices peers, MemberGossip gossip, RingMaintenance ring, ReplicaMaintenance maintenance)
     {
         var catchUp = new CatchUpTracker(node, peers.Statuses, maintenance.ExchangeScheduler);
         Readiness = new ReadinessMonitor(
             node, gossip, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator, catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, local.Losses, peers.Client, maintenance.ExchangeScheduler);
-        DiskMonitor = new DiskMonitor(node, store, peers.Statuses);
+        DiskMonitor = new DiskMonitor(node, local.Store, peers.Statuses);
     }
 
     internal ReadinessMonitor Readiness { get; }

@@ -10,6 +10,7 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Recovery;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
@@ -63,16 +64,19 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Create the components for membership, ring changes and replica maintenance.
         var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));
-        var recovery = new NodeRecovery(node, local, peers, reapingGate, forGossip);
+        var generations = new StorageGenerations(node, local.Records, forGossip);
+        var purger = new RestoredDataPurger(node, local.Records, local.Registers, local.Hints, replicas, peers.Detector);
+        var rollbacks = new RollbackHandler(node, generations, new RollbackProbe(node, replicas), purger);
+        var watermarks = new DiskWatermarkUpdater(node, local.Records, local.Hints, peers.Statuses, peers.Detector, reapingGate);
         var bootstrapper = new ClusterBootstrapper(node, local.Records, peers.Statuses, transport, forGossip);
-        var sync = new MemberSync(node, replicas, peers.Statuses, recovery.Rollbacks);
+        var sync = new MemberSync(node, replicas, peers.Statuses, rollbacks);
         Indexes = new ClusterIndexes(node, indexes, replicas, peers.Detector, peers.Statuses);
         _gossip = new MemberGossip(
-            node, peers.Detector, peers.Statuses, peers.Claim, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
-            recovery.Watermarks, Indexes, forGossip);
+            node, peers.Detector, peers.Statuses, peers.Claim, transport, bootstrapper, sync, rollbacks, generations, watermarks, Indexes,
+            forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
         var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, ring.Transfer, reapingGate, forExchanges);
-        _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance);
+        _health = new HealthMonitoring(node, local, peers, _gossip, ring, maintenance);
 
         // Create the components that execute client operations.
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
@@ -119,7 +123,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var gate = new RingGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
-            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness,
+            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness,
             peers.LargeMessages, peers.Processes, Indexes);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, peers.LargeMessages, forHeartbeats);
@@ -137,7 +141,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         [
             new("gossip", _gossip.RunAsync),
             new("heartbeats", heartbeats.RunAsync),
-            .. afterCheck.Select(recovery.Rollbacks.StartAfterCheck),
+            .. afterCheck.Select(rollbacks.StartAfterCheck),
             .. Watches.Loops,
             new("disk-monitor", _health.DiskMonitor.RunAsync),
             new("receipt-cleanup", local.Registers.Retention.RunAsync),

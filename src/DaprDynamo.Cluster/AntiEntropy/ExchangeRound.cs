@@ -15,28 +15,17 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <item>Check that no peer has lost data in between. A restart counts, because the peer could have returned with an older disk.</item>
 /// </list>
 /// </summary>
-internal sealed class ExchangeRound
+internal sealed class ExchangeRound(
+    NodeContext node, PeerStatusTable statuses, ClusterView startView, ImmutableArray<string> peerIds)
 {
-    private readonly NodeContext _node;
-    private readonly PeerStatusTable _statuses;
-    private readonly ClusterView _view;
-    private readonly ImmutableDictionary<string, Pong> _heartbeatsAtStart;
-    private readonly long _startedAt;
+    private readonly ImmutableDictionary<string, Pong> _heartbeatsAtStart =
+        peerIds.ToImmutableDictionary(nodeId => nodeId, nodeId => statuses.LatestOf(nodeId)!);
+    private readonly long _startedAt = node.Time.GetTimestamp();
     private long? _comparedAt;
 
-    private ExchangeRound(NodeContext node, PeerStatusTable statuses, ClusterView view, ImmutableArray<string> peerIds)
-    {
-        _node = node;
-        _statuses = statuses;
-        _view = view;
-        _heartbeatsAtStart = peerIds.ToImmutableDictionary(nodeId => nodeId, nodeId => statuses.LatestOf(nodeId)!);
-        _startedAt = node.Time.GetTimestamp();
-        UncomparedPeerIds = peerIds;
-    }
+    internal ImmutableArray<string> UncomparedPeerIds { get; private set; } = peerIds;
 
-    internal ImmutableArray<string> UncomparedPeerIds { get; private set; }
-
-    internal ulong RingEpoch => _view.RingEpoch;
+    internal ulong RingEpoch => startView.RingEpoch;
 
     /// <summary>The versions of the peers' disks that the round receives, by node ID.</summary>
     internal ImmutableDictionary<string, DiskVersion> Versions => _heartbeatsAtStart.ToImmutableDictionary(
@@ -63,29 +52,30 @@ internal sealed class ExchangeRound
 
     internal ExchangeRoundState Advance(ClusterView view, ComparedPartitions comparisons)
     {
-        if (view.RingEpoch != _view.RingEpoch || !view.MemberIds.SequenceEqual(_view.MemberIds) || _heartbeatsAtStart.Any(MayHaveLostData))
+        if (view.RingEpoch != startView.RingEpoch || !view.MemberIds.SequenceEqual(startView.MemberIds)
+            || _heartbeatsAtStart.Any(MayHaveLostData))
         {
             return ExchangeRoundState.Void;
         }
 
         UncomparedPeerIds = UncomparedPeerIds.RemoveAll(nodeId =>
-            comparisons.AreComparedSince(nodeId, _view.PartitionsSharedBy(_node.SelfId, nodeId), _startedAt));
+            comparisons.AreComparedSince(nodeId, startView.PartitionsSharedBy(node.SelfId, nodeId), _startedAt));
         if (!UncomparedPeerIds.IsEmpty)
         {
             return ExchangeRoundState.InProgress;
         }
 
-        _comparedAt ??= _node.Time.GetTimestamp();
+        _comparedAt ??= node.Time.GetTimestamp();
 
         // The peers compare the round's epoch with their own, so it must stand for the same ring there.
-        var isConfirmed = _heartbeatsAtStart.All(start => _statuses.HasRespondedSince(start.Key, _comparedAt.Value)
-            && _view.IsRingOf(_statuses[start.Key]) && !_statuses.LatestOf(start.Key)!.HasUnsettledWrites && !MayHaveLostData(start));
+        var isConfirmed = _heartbeatsAtStart.All(start => statuses.HasRespondedSince(start.Key, _comparedAt.Value)
+            && startView.IsRingOf(statuses[start.Key]) && !statuses.LatestOf(start.Key)!.HasUnsettledWrites && !MayHaveLostData(start));
         return isConfirmed ? ExchangeRoundState.Complete : ExchangeRoundState.InProgress;
     }
 
     private bool MayHaveLostData(KeyValuePair<string, Pong> start)
     {
-        var latest = _statuses.LatestOf(start.Key)!;
+        var latest = statuses.LatestOf(start.Key)!;
         return latest.Clock.Session != start.Value.Clock.Session || latest.DiskHistoryId != start.Value.DiskHistoryId;
     }
 }

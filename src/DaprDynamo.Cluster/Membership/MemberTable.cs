@@ -10,16 +10,16 @@ namespace DaprDynamo.Cluster.Membership;
 /// Holds this node's copy of the member records, and serializes all changes to it. A change that the node makes is persisted before any
 /// peer can see it, so the node's own record never goes back to an older version after a restart.
 /// </summary>
-internal sealed class MemberTable : IMembership
+internal sealed class MemberTable(
+    MembershipOptions options, IRecordStore store, TimeProvider time, ILogger logger, string? initialClusterId, ClusterView initialView,
+    ClusterView persistedView) : IMembership
 {
     /// <summary>The cluster ID that is used if the members are predefined in <see cref="MembershipOptions.InitialMembers"/>.</summary>
     private const string PredefinedClusterId = "given";
 
-    private readonly IRecordStore _store;
-    private readonly ILogger _logger;
     private readonly AsyncSerializer _updateLock = new();
-    private volatile ClusterView _current;
-    private volatile ClusterView _persistedView;
+    private volatile ClusterView _current = initialView;
+    private volatile ClusterView _persistedView = persistedView;
     private volatile SeedCheck? _seedCheck;
     private volatile string? _claimantId;
     private SeedCheck? _persistedSeedCheck;
@@ -28,38 +28,21 @@ internal sealed class MemberTable : IMembership
     private bool _hasReportedPendingZone;
     private ClusterView? _viewCheckedForOwnZone;
 
-    private MemberTable(
-        MembershipOptions options, IRecordStore store, ILogger logger, AsyncPulse changed, string? clusterId, ClusterView current,
-        ClusterView persistedView)
-    {
-        _store = store;
-        _logger = logger;
-        _current = current;
-        _persistedView = persistedView;
-        Options = options;
-        Changed = changed;
-        ClusterId = clusterId;
-        Address = options.Address;
-    }
-
-    internal MembershipOptions Options { get; }
+    internal MembershipOptions Options { get; } = options;
 
     /// <summary>Whether the node's data can be trusted. It governs the node's own member record, and learns of each new member.</summary>
     internal required RecoveryLedger Recovery { get; init; }
 
-    /// <summary>Dates the steps in <see cref="MemberRecord.Changes"/>.</summary>
-    internal required TimeProvider Time { get; init; }
-
     /// <summary>The address at which peers reach this node.</summary>
-    internal Uri Address { get; private set; }
+    internal Uri Address { get; private set; } = options.Address;
 
     /// <summary>Signalled when the view has changed.</summary>
-    internal AsyncPulse Changed { get; }
+    internal AsyncPulse Changed { get; } = new(time);
 
     /// <summary>
     /// The cluster ID, which is generated when the cluster is created; null until the node has joined or created a cluster.
     /// </summary>
-    internal string? ClusterId { get; private set; }
+    internal string? ClusterId { get; private set; } = initialClusterId;
 
     /// <summary>Whether the data directory shows that this node was already a member of a cluster before the process started.</summary>
     internal bool WasMemberBeforeStartup { get; private init; }
@@ -120,9 +103,8 @@ internal sealed class MemberTable : IMembership
 
         var persisted = isPredefined ? new ClusterView(options.Settings, []) : view;
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
-        var table = new MemberTable(options, store, logger, new AsyncPulse(time), clusterId, view, persisted)
+        var table = new MemberTable(options, store, time, logger, clusterId, view, persisted)
         {
-            Time = time,
             Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, violations, cancellationToken),
             HasPermanentSettings = saved is not { Settings: null },
             _seedCheck = saved?.SeedCheck,
@@ -292,7 +274,7 @@ internal sealed class MemberTable : IMembership
             && OwnRecord is { State: MemberState.Ready } && _current.ZoneOf(SelfId) != Options.Zone)
         {
             _hasReportedPendingZone = true;
-            _logger.LogWarning(
+            logger.LogWarning(
                 "Dynamo:Zone is {ConfiguredZone}, but the ring has {NodeId} in the zone {Zone}. "
                 + "Once every member has a zone, run 'daprdynamo rebalance' to apply the zones",
                 Options.Zone, SelfId, _current.ZoneOf(SelfId));
@@ -321,7 +303,7 @@ internal sealed class MemberTable : IMembership
     {
         var isChanged = await _updateLock.RunAsync(async () =>
         {
-            var nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var changed = _current.With(change(_current).Select(record => record.WithChangeTimes(nowMs).WithFingerprint()));
             var minEpoch = MinEpochOf(changed);
             var view = RaiseEpoch(changed, minEpoch);
@@ -357,7 +339,7 @@ internal sealed class MemberTable : IMembership
         }
         catch (StoreException failure)
         {
-            _logger.LogWarning(failure, "Failed to save the member list; retrying");
+            logger.LogWarning(failure, "Failed to save the member list; retrying");
         }
     }
 
@@ -368,8 +350,8 @@ internal sealed class MemberTable : IMembership
         var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin, settings, seedCheck);
         var becomesFinal = HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView);
         await (becomesFinal
-            ? _store.FinalizeUpgradeAsync(SavedMembership.MetadataName, saved, CancellationToken.None)
-            : _store.WriteMetadataAsync(SavedMembership.MetadataName, saved, CancellationToken.None));
+            ? store.FinalizeUpgradeAsync(SavedMembership.MetadataName, saved, CancellationToken.None)
+            : store.WriteMetadataAsync(SavedMembership.MetadataName, saved, CancellationToken.None));
         _persistedView = view;
         _persistedSeedCheck = seedCheck;
     }

@@ -11,26 +11,16 @@ namespace DaprDynamo.Cluster.Membership;
 /// Holds the node's <see cref="RecoveryState"/>, and persists its watermarks and its transfer. It decides nothing. A change that is saved
 /// becomes visible only after it is durable. Thread-safe.
 /// </summary>
-internal sealed class RecoveryLedger
+internal sealed class RecoveryLedger(
+    IRecordStore store, string selfId, InvariantViolations violations, RecoveryState initial)
 {
     private const string WatermarksName = "disk-marks";
     internal const string TransferName = "transfer";
 
-    private readonly IRecordStore _store;
-    private readonly string _selfId;
-    private readonly InvariantViolations _violations;
     private readonly AsyncSerializer _watermarkWrites = new();
     private readonly AsyncSerializer _transferWrites = new();
     private readonly Lock _lock = new();
-    private volatile RecoveryState _state;
-
-    private RecoveryLedger(IRecordStore store, string selfId, InvariantViolations violations, RecoveryState state)
-    {
-        _store = store;
-        _selfId = selfId;
-        _violations = violations;
-        _state = state;
-    }
+    private volatile RecoveryState _state = initial;
 
     internal RecoveryState State => _state;
 
@@ -72,7 +62,7 @@ internal sealed class RecoveryLedger
     {
         var current = _state;
         var changed = RequireValid(current with { Rollback = transition(current.Rollback) }).Watermarks;
-        await _store.WriteMetadataAsync(WatermarksName, changed.Encode(), CancellationToken.None);
+        await store.WriteMetadataAsync(WatermarksName, changed.Encode(), CancellationToken.None);
         ApplyEvidence(state => transition(state) with { DurableWatermarks = changed });
         return true;
     });
@@ -102,7 +92,7 @@ internal sealed class RecoveryLedger
             var changed = RequireValid(_state with { Transfer = change(_state.Transfer) }).Transfer;
             if (persist && changed != _state.Transfer)
             {
-                await _store.WriteMetadataAsync(TransferName, changed.Encode(), CancellationToken.None);
+                await store.WriteMetadataAsync(TransferName, changed.Encode(), CancellationToken.None);
             }
 
             Apply(state => state with { Transfer = changed });
@@ -110,12 +100,12 @@ internal sealed class RecoveryLedger
         });
 
     /// <summary>Returns whether this node is a replica of a partition in a view, and its votes count.</summary>
-    internal bool MayVote(ClusterView view, int partition) => view.IsReplica(_selfId, partition)
-        && _state.MayVote(partition, isGained: view.Ring.IsBeingAcquiredBy(_selfId, partition), view.ChangingMembers);
+    internal bool MayVote(ClusterView view, int partition) => view.IsReplica(selfId, partition)
+        && _state.MayVote(partition, isGained: view.Ring.IsBeingAcquiredBy(selfId, partition), view.ChangingMembers);
 
     /// <summary>Returns the incomplete copies among the partitions that this node replicates in a view.</summary>
     internal IReadOnlyList<KeyValuePair<int, CopySources>> GetIncompleteCopies(ClusterView view) =>
-        _state.Transfer.IncompleteCopies is { IsEmpty: false } copies ? [.. copies.Where(copy => view.IsReplica(_selfId, copy.Key))] : [];
+        _state.Transfer.IncompleteCopies is { IsEmpty: false } copies ? [.. copies.Where(copy => view.IsReplica(selfId, copy.Key))] : [];
 
     /// <summary>Returns the previous owners from which this node must still copy, to complete its copies.</summary>
     internal ImmutableArray<string> GetOwnersStillToCopyFrom(ClusterView view) =>
@@ -133,7 +123,7 @@ internal sealed class RecoveryLedger
             return next;
         }
 
-        _violations.Report(violation);
+        violations.Report(violation);
         throw new StoreInvariantException(violation);
     }
 }

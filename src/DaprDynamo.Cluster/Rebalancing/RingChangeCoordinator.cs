@@ -71,20 +71,19 @@ internal sealed class RingChangeCoordinator(
 
     private volatile bool _isLeaveRequested;
     private volatile bool _isLeaveForced;
-    private string? _waitReason;
 
     /// <summary>A message that says what this node's pending or running change is waiting for; null if it is not waiting.</summary>
     internal string? WaitReason
     {
-        get => _waitReason;
+        get;
         private set
         {
-            if (value is not null && value != _waitReason)
+            if (value is not null && value != field)
             {
                 node.Logger.LogInformation("{NodeId}: ring change is waiting: {WaitsFor}", node.SelfId, value);
             }
 
-            _waitReason = value;
+            field = value;
         }
     }
 

@@ -8,24 +8,14 @@ namespace DaprDynamo.Cluster.Records;
 /// Allocates the epochs of this node's actors (see <see cref="Actor"/>), and the dot counters of its linearizable writes. The numbers are
 /// reserved on disk in blocks before they are used, so that none is reused after a crash, and an allocation needs no I/O.
 /// </summary>
-internal sealed class ActorEpochAllocator
+internal sealed class ActorEpochAllocator(IRecordStore store, CapacityLimits limits, ulong reserved)
 {
     private const string MetadataName = "epochs-reserved";
 
-    private readonly IRecordStore _store;
-    private readonly CapacityLimits _limits;
     private readonly Lock _lock = new();
-    private ulong _lastAllocatedEpoch;
-    private ulong _highestReservedEpoch;
+    private ulong _lastAllocatedEpoch = reserved;
+    private ulong _highestReservedEpoch = reserved;
     private Task _pendingReservation = Task.CompletedTask;
-
-    private ActorEpochAllocator(IRecordStore store, CapacityLimits limits, ulong reserved)
-    {
-        _store = store;
-        _limits = limits;
-        _lastAllocatedEpoch = reserved;
-        _highestReservedEpoch = reserved;
-    }
 
     internal static async Task<ActorEpochAllocator> OpenAsync(
         IRecordStore store, CapacityLimits limits, CancellationToken cancellationToken)
@@ -97,7 +87,7 @@ internal sealed class ActorEpochAllocator
         }
     }
 
-    private bool HasSpare(ulong count) => _highestReservedEpoch - _lastAllocatedEpoch > _limits.MinSpareActorEpochs + count;
+    private bool HasSpare(ulong count) => _highestReservedEpoch - _lastAllocatedEpoch > limits.MinSpareActorEpochs + count;
 
     private Task JoinReservation()
     {
@@ -114,12 +104,12 @@ internal sealed class ActorEpochAllocator
         ulong target;
         lock (_lock)
         {
-            target = _highestReservedEpoch + _limits.ActorEpochsPerBlock;
+            target = _highestReservedEpoch + limits.ActorEpochsPerBlock;
         }
 
         var bytes = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, target);
-        await _store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
+        await store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
         lock (_lock)
         {
             _highestReservedEpoch = target;

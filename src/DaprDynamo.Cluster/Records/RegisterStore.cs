@@ -17,31 +17,18 @@ namespace DaprDynamo.Cluster.Records;
 /// highest ballot number of all its deleted registers, and treats a key without a register as having promised it.
 /// </para>
 /// </summary>
-internal sealed class RegisterStore
+internal sealed class RegisterStore(
+    IRecordStore store, LocalRecords records, ReceiptRetention retention, InvariantViolations violations, ulong droppedUpTo)
 {
     private const string MetadataName = "ballots-dropped";
 
-    private readonly IRecordStore _store;
-    private readonly LocalRecords _records;
-    private readonly InvariantViolations _violations;
     private readonly AsyncSerializer _droppedBallotSaveLock = new();
-    private ulong _highestDroppedBallotNumber;
-    private ulong _persistedHighestDroppedBallotNumber;
+    private ulong _highestDroppedBallotNumber = droppedUpTo;
+    private ulong _persistedHighestDroppedBallotNumber = droppedUpTo;
 
-    private RegisterStore(
-        IRecordStore store, LocalRecords records, ReceiptRetention retention, InvariantViolations violations, ulong droppedUpTo)
-    {
-        _store = store;
-        _records = records;
-        _violations = violations;
-        _highestDroppedBallotNumber = droppedUpTo;
-        _persistedHighestDroppedBallotNumber = droppedUpTo;
-        Retention = retention;
-    }
+    internal IReceiptStore Receipts => store.Receipts;
 
-    internal IReceiptStore Receipts => _store.Receipts;
-
-    internal ReceiptRetention Retention { get; }
+    internal ReceiptRetention Retention { get; } = retention;
 
     /// <summary>
     /// The highest ballot number that any deleted Paxos register had promised. A key without a register counts as having promised it.
@@ -90,14 +77,14 @@ internal sealed class RegisterStore
     /// <exception cref="StoreCorruptException">The register is corrupt.</exception>
     internal async ValueTask<Register> ReadAsync(Key key, CancellationToken cancellationToken)
     {
-        var stored = await _store.ReadRegisterAsync(key, cancellationToken);
+        var stored = await store.ReadRegisterAsync(key, cancellationToken);
         try
         {
             return DecodeOrDefault(key, stored);
         }
         catch (StoreCorruptException)
         {
-            _records.CorruptKeys.Add(key);
+            records.CorruptKeys.Add(key);
             throw;
         }
     }
@@ -109,7 +96,7 @@ internal sealed class RegisterStore
     internal async ValueTask<IReadOnlyList<KeyValuePair<Key, Register?>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
-        var stored = await _store.ReadRegistersAsync(partition, after, limit, cancellationToken);
+        var stored = await store.ReadRegistersAsync(partition, after, limit, cancellationToken);
         return [.. stored.Select(pair => DecodeAndTrack(pair.Key, pair.Value))];
     }
 
@@ -117,12 +104,12 @@ internal sealed class RegisterStore
     internal async IAsyncEnumerable<List<KeyValuePair<Key, Register?>>> ReadUnsettledAsync(
         int partition, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var listed in _records.ReadDueKeysAsync(new(partition, DueKind.Register, FromMs: 0, ToMs: 0), cancellationToken))
+        await foreach (var listed in records.ReadDueKeysAsync(new(partition, DueKind.Register, FromMs: 0, ToMs: 0), cancellationToken))
         {
             var page = new List<KeyValuePair<Key, Register?>>();
             foreach (var due in listed.Keys)
             {
-                if (await _store.ReadRegisterAsync(due.Key, cancellationToken) is { } stored)
+                if (await store.ReadRegisterAsync(due.Key, cancellationToken) is { } stored)
                 {
                     page.Add(DecodeAndTrack(due.Key, stored));
                 }
@@ -136,12 +123,12 @@ internal sealed class RegisterStore
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     internal async ValueTask ChangeAllAsync(IReadOnlyList<RegisterTransaction> transactions)
     {
-        await _records.RunTransactionsAsync(transactions);
+        await records.RunTransactionsAsync(transactions);
         for (var i = 0; i < transactions.Count; i++)
         {
             if (transactions[i].Violation is { } violation)
             {
-                _violations.Report(violation);
+                violations.Report(violation);
                 transactions[i].Failure = new StoreInvariantException(violation);
             }
 
@@ -173,7 +160,7 @@ internal sealed class RegisterStore
     /// <summary>Replaces a key's stored Paxos state with a restored one, provided that the stored state is still corrupt.</summary>
     internal async ValueTask ReplaceCorruptAsync(Key key, Register restored)
     {
-        await _records.RepairRegisterAsync(key, current =>
+        await records.RepairRegisterAsync(key, current =>
             current.Register is { } stored && TryDecode(stored) is null ? WithRegister(key, current, Register.Empty, restored) : current);
 
         // Merge the restored Paxos state (register) into itself. This writes nothing to disk, but if the state holds an accepted proposal,
@@ -259,7 +246,7 @@ internal sealed class RegisterStore
         // Raise the ballot number that keys without Paxos state count as having promised, even before the number is durable. That is safe:
         // at worst, proposers need higher ballots than necessary.
         Volatile.Write(ref _highestDroppedBallotNumber, Math.Max(number, _highestDroppedBallotNumber));
-        await _store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
+        await store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
         Volatile.Write(ref _persistedHighestDroppedBallotNumber, number);
         return true;
     }
@@ -269,7 +256,7 @@ internal sealed class RegisterStore
         var register = TryDecode(stored);
         if (register is null)
         {
-            _records.CorruptKeys.Add(key);
+            records.CorruptKeys.Add(key);
         }
         else if (register.Accepted is not null)
         {

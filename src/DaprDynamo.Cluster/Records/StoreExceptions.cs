@@ -3,14 +3,7 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>The base class of store failures. The message is written for an operator.</summary>
-public abstract class StoreException : Exception
-{
-    /// <summary>Creates the exception with a message and an optional cause.</summary>
-    protected StoreException(string message, Exception? cause = null)
-        : base(message, cause)
-    {
-    }
-}
+public abstract class StoreException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>The disk is full. The call changed nothing, and reads still work.</summary>
 public sealed class StoreFullException(string message, Exception? cause = null) : StoreException(message, cause);

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.Watches;
 /// at startup: if it were loaded again after a later crash, the log would look complete although its newer entries were lost. Log positions
 /// include the ID of the process run, so a log from a restored backup cannot be mistaken for the latest one.
 /// </summary>
-internal sealed class ChangeLogStore
+internal sealed class ChangeLogStore(NodeContext node, IRecordStore store, ChangeRecorder recorder, SavedChangeLog? restored)
 {
     private const string MetadataName = "change-log";
     private const int MaxSavedProcessRuns = 16;
@@ -20,32 +20,19 @@ internal sealed class ChangeLogStore
     private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly NodeContext _node;
-    private readonly IRecordStore _store;
-    private readonly ChangeRecorder _recorder;
-    private bool _mustDeleteSavedLog;
+    private bool _mustDeleteSavedLog = restored is not null;
     private long? _lastSavedEntryNumber;
-
-    private ChangeLogStore(NodeContext node, IRecordStore store, ChangeRecorder recorder, SavedChangeLog? saved)
-    {
-        _node = node;
-        _store = store;
-        _recorder = recorder;
-        _mustDeleteSavedLog = saved is not null;
-        EarlierRunEndPositions = saved?.Feeds ?? [];
-        ExpiriesLoggedUpToMs = saved?.ExpiriesLoggedUpToMs ?? 0;
-    }
 
     /// <summary>
     /// For each earlier process run whose entries were restored into this change log, that run's ID and the number of its last entry.
     /// </summary>
-    internal ImmutableArray<FeedPosition> EarlierRunEndPositions { get; }
+    internal ImmutableArray<FeedPosition> EarlierRunEndPositions { get; } = restored?.Feeds ?? [];
 
     /// <summary>
     /// The time up to which all expired values had been written to the change log before this process started, in milliseconds since 1970;
     /// 0 if it is unknown.
     /// </summary>
-    internal long ExpiriesLoggedUpToMs { get; }
+    internal long ExpiriesLoggedUpToMs { get; } = restored?.ExpiriesLoggedUpToMs ?? 0;
 
     /// <summary>Restores the log. Call it before any record changes.</summary>
     /// <exception cref="StoreException">The store failed for another reason than a full disk.</exception>
@@ -89,7 +76,7 @@ internal sealed class ChangeLogStore
     {
         try
         {
-            await pendingWrites.WaitAsync(MaxWaitForPendingWrites, _node.Time, CancellationToken.None);
+            await pendingWrites.WaitAsync(MaxWaitForPendingWrites, node.Time, CancellationToken.None);
         }
         catch (TimeoutException)
         {
@@ -106,25 +93,25 @@ internal sealed class ChangeLogStore
 
     private async Task SaveAsync()
     {
-        var last = _recorder.Log.LastEntryNumber;
+        var last = recorder.Log.LastEntryNumber;
         if (_lastSavedEntryNumber == last)
         {
             return;
         }
 
         _lastSavedEntryNumber = last;
-        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, _recorder.Expiries.LoggedUpToMs);
-        var (after, entries) = _recorder.Log.ReadNewestEntries(_node.Options.Watches.MaxSavedChangeLogSizeBytes);
-        var feeds = EarlierRunEndPositions.Append(new(_node.Clock.ProcessRunId, last)).TakeLast(MaxSavedProcessRuns);
+        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, recorder.Expiries.LoggedUpToMs);
+        var (after, entries) = recorder.Log.ReadNewestEntries(node.Options.Watches.MaxSavedChangeLogSizeBytes);
+        var feeds = EarlierRunEndPositions.Append(new(node.Clock.ProcessRunId, last)).TakeLast(MaxSavedProcessRuns);
         var saved = new SavedChangeLog([.. feeds], expiriesUpToMs, after, entries);
         try
         {
-            await _store.WriteMetadataAsync(MetadataName, saved.Encode(), CancellationToken.None)
-                .AsTask().WaitAsync(SaveTimeout, _node.Time, CancellationToken.None);
+            await store.WriteMetadataAsync(MetadataName, saved.Encode(), CancellationToken.None)
+                .AsTask().WaitAsync(SaveTimeout, node.Time, CancellationToken.None);
         }
         catch (Exception failure) when (failure is StoreException or TimeoutException)
         {
-            _node.Logger.LogWarning("Failed to save the change log, so watches may report a gap: {Reason}", failure.Message);
+            node.Logger.LogWarning("Failed to save the change log, so watches may report a gap: {Reason}", failure.Message);
         }
     }
 
@@ -147,7 +134,7 @@ internal sealed class ChangeLogStore
         {
             if (_mustDeleteSavedLog)
             {
-                await _store.WriteMetadataAsync(MetadataName, ReadOnlyMemory<byte>.Empty, cancellationToken);
+                await store.WriteMetadataAsync(MetadataName, ReadOnlyMemory<byte>.Empty, cancellationToken);
                 _mustDeleteSavedLog = false;
             }
         }

@@ -13,11 +13,6 @@ public sealed class Placement
 {
     private readonly ImmutableArray<PreferenceList> _preferenceLists;
 
-    // The cached value of Balance; null until first read. It is computed lazily, because every update of a member record creates a new
-    // placement, and the balance is rarely read.
-    private RingBalance? _balance;
-    private string? _cachedDigest;
-
     private Placement(PartitionSpace space, int replicas, ImmutableArray<RingMember> members, ImmutableArray<PreferenceList> lists)
     {
         PartitionSpace = space;
@@ -36,10 +31,11 @@ public sealed class Placement
     public ImmutableArray<RingMember> Members { get; }
 
     /// <summary>How evenly the partitions are spread.</summary>
-    public RingBalance Balance => _balance ??= RingBalance.Of(this);
+    /// <remarks>Computed lazily, because every update of a member record creates a placement, and the balance is rarely read.</remarks>
+    public RingBalance Balance => field ??= RingBalance.Of(this);
 
     /// <summary>A hash of all preference lists, as 32 hexadecimal digits. Nodes compare it to check that they have the same ring.</summary>
-    public string Digest => _cachedDigest ??= DigestOf(this);
+    public string Digest => field ??= DigestOf(this);
 
     /// <summary>Computes the preference lists of all partitions.</summary>
     /// <param name="replicas">The replication factor, N; at least 1.</param>

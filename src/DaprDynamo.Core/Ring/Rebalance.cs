@@ -37,13 +37,11 @@ public static class Rebalance
     /// </summary>
     /// <param name="replicas">The replication factor, N.</param>
     /// <param name="members">All members.</param>
-    /// <param name="maxBalance">The acceptable ratio of the highest load to the mean load; above 1.</param>
     /// <returns>The member that gains the token, with its new tokens; null if the ring is balanced enough or no move improves it.</returns>
-    public static RingMember? FindBestTokenMove(
-        PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> members, double maxBalance = MaxBalance)
+    public static RingMember? FindBestTokenMove(PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> members)
     {
         var balance = Placement.Of(space, replicas, members).Balance;
-        if (balance.PrimariesMaxToMean <= maxBalance && balance.ReplicasMaxToMean <= maxBalance)
+        if (balance.PrimariesMaxToMean <= MaxBalance && balance.ReplicasMaxToMean <= MaxBalance)
         {
             return null;
         }
