@@ -111,7 +111,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var turns = new FilterTurns(node.Time);
         var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity, turns);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), turns, router.ExecuteAsync);
-        var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
+        var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas);
         Keys = new KeyService(node.Members, router, batches, transactions, scan, turns, hintCounter, unresponsive);
         Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;

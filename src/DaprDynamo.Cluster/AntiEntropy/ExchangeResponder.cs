@@ -21,7 +21,7 @@ internal sealed class ExchangeResponder(NodeContext node, IRecordIndex index)
     {
         var different = ImmutableArray.CreateBuilder<PartitionLeaves>();
         var notReady = ImmutableArray.CreateBuilder<int>();
-        foreach (var (partition, root) in request.Roots.Where(root => IsValidPartition(root.Partition)))
+        foreach (var (partition, root) in request.Roots.Where(root => node.Space.Contains(root.Partition)))
         {
             var tree = index.SummaryOf(partition)?.Tree;
             if (tree is null)
@@ -41,7 +41,7 @@ internal sealed class ExchangeResponder(NodeContext node, IRecordIndex index)
     /// <exception cref="StoreException">The node's records cannot be read.</exception>
     internal async Task<PeerResponse> CompareKeyDigestsAsync(CompareKeys request, CancellationToken cancellationToken)
     {
-        if (!IsValidPartition(request.Partition))
+        if (!node.Space.Contains(request.Partition))
         {
             return new PeerFailure(PeerFailureKind.Refused, "Unknown partition.");
         }
@@ -117,6 +117,4 @@ internal sealed class ExchangeResponder(NodeContext node, IRecordIndex index)
             limit = _limits.MaxDigestsPerComparison;
         }
     }
-
-    private bool IsValidPartition(int partition) => partition >= 0 && partition < node.Space.Count;
 }

@@ -42,6 +42,20 @@ public sealed class AlertLog(TimeProvider time, ILogger logger)
     public void ReportWaiting(string name, string message) =>
         Report(name, message, time.GetElapsedTime(_startedAt) < StartupPeriod ? LogLevel.Information : LogLevel.Warning);
 
+    /// <summary>Calls <see cref="Warn"/> while a problem lasts, and <see cref="Resolve"/> otherwise.</summary>
+    /// <param name="message">What is wrong, and what to do about it; null if nothing is.</param>
+    internal void Update(string name, string? message)
+    {
+        if (message is null)
+        {
+            Resolve(name);
+        }
+        else
+        {
+            Warn(name, message);
+        }
+    }
+
     /// <summary>Logs that a problem is resolved. Does nothing if no alert with this name is active.</summary>
     public void Resolve(string name)
     {

@@ -121,9 +121,9 @@ public sealed class ClusterIndexes
     private async Task<ImmutableArray<IndexDefinition>> SyncAsync(string nodeId, CancellationToken cancellationToken)
     {
         var deadline = Deadline.After(SyncTimeout, _node.Time);
-        var call = _replicas.RequestAsync(
+        var response = await _replicas.RequestUntilSuspectAsync(
             _node.Members.Current, nodeId, new SyncIndexes(_local.Catalog.Changes), deadline, cancellationToken);
-        if (await _replicas.WaitUntilSuspectAsync(nodeId, call, _detector.MaxHedgeDelay) is not IndexesSynced synced)
+        if (response is not IndexesSynced synced)
         {
             return [];
         }

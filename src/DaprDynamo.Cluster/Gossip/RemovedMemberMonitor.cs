@@ -49,15 +49,7 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
             }
 
             Warnings = TakeHeartbeatWarnings().SetItems(warnings);
-            if (warnings.IsEmpty)
-            {
-                node.Alerts.Resolve(AlertName);
-            }
-            else
-            {
-                node.Alerts.Warn(AlertName, string.Join(' ', warnings.Values));
-            }
-
+            node.Alerts.Update(AlertName, warnings.IsEmpty ? null : string.Join(' ', warnings.Values));
             loop.CompletePass();
         }
     }

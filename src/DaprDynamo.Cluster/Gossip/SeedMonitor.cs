@@ -54,14 +54,7 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
         var responses = await bootstrapper.AskForClusterAsync(unconfirmed, static (_, _) => true, stopping);
         await node.Members.SetSeedCheckAsync(Advance(check, discovered, responses));
         _awaitsFirstPass = false;
-        if (NotServingReason is { } reason)
-        {
-            node.Alerts.Warn(AlertName, reason);
-        }
-        else
-        {
-            node.Alerts.Resolve(AlertName);
-        }
+        node.Alerts.Update(AlertName, NotServingReason);
     }
 
     /// <returns>Null if the check has ended.</returns>

@@ -127,15 +127,5 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
         }
     }
 
-    private void UpdateDiskAlert(string nodeId, string? alert)
-    {
-        if (alert is null)
-        {
-            node.Alerts.Resolve($"disk of {nodeId}");
-        }
-        else
-        {
-            node.Alerts.Warn($"disk of {nodeId}", alert);
-        }
-    }
+    private void UpdateDiskAlert(string nodeId, string? alert) => node.Alerts.Update($"disk of {nodeId}", alert);
 }

@@ -105,7 +105,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
         // This node is not a replica of the partition. Stopping it is a risk only if a sloppy quorum needs it as a fallback, that is, if
         // the other usable members fall short of the quorum by exactly one.
-        var isLastFallback = isSloppy && forQuorum.Count(nodeId => SafetyOfPeer(nodeId).Safety != Safety.Unsafe) == quorum - 1;
+        var isLastFallback = isSloppy && forQuorum.Count(nodeId => peers[nodeId].Safety != Safety.Unsafe) == quorum - 1;
         return isLastFallback ? RisksOfLosingQuorum(partition, quorum, forQuorum) : [];
     }
 
@@ -118,17 +118,17 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// </summary>
     private PeerSafety EvaluateAsCoordinator(string nodeId, int needed, ImmutableArray<string> candidates)
     {
-        var peer = SafetyOfPeer(nodeId);
+        var peer = peers[nodeId];
         if (peer is not { Safety: Safety.Safe, SuspectIds: { Count: > 0 } suspectIds })
         {
             return peer;
         }
 
         // Ignore the candidates that have a fault of their own, so that the verdict names that fault and not every link to them.
-        var usableIds = candidates.Where(id => SafetyOfPeer(id).Safety != Safety.Unsafe).ToList();
+        var usableIds = candidates.Where(id => peers[id].Safety != Safety.Unsafe).ToList();
         var cutOffIds = usableIds.FindAll(suspectIds.Contains);
         var reachableIds = usableIds.Except(cutOffIds, StringComparer.Ordinal).ToList();
-        if (cutOffIds.Count == 0 || reachableIds.Count(id => SafetyOfPeer(id).Safety == Safety.Safe) >= needed)
+        if (cutOffIds.Count == 0 || reachableIds.Count(id => peers[id].Safety == Safety.Safe) >= needed)
         {
             return peer;
         }
@@ -188,8 +188,6 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         var safety = verdicts.Count(peer => peer.Safety != Safety.Unsafe) >= needed ? Safety.Unknown : Safety.Unsafe;
         return verdicts.Where(peer => peer.Safety == safety).Select(peer => new Risk(safety, partition, peer.Reason!));
     }
-
-    private PeerSafety SafetyOfPeer(string nodeId) => peers[nodeId];
 
     /// <summary>Combines risks into one verdict: the worst safety among them, with only the partitions and reasons of that level.</summary>
     private StopVerdict CombineRisks(IEnumerable<Risk> risks)

@@ -11,8 +11,7 @@ namespace DaprDynamo.Cluster.Listing;
 /// deleted only after a replica has stored it. So if no member has any, a later scan of all replicas finds every earlier write.
 /// The exception is a lost record, so the members report those too.
 /// </summary>
-internal sealed class HintCounter(
-    NodeContext node, HintStore hints, LostRecordLedger losses, ReplicaClient replicas, FailureDetector detector)
+internal sealed class HintCounter(NodeContext node, HintStore hints, LostRecordLedger losses, ReplicaClient replicas)
 {
     /// <summary>Asks every member for its current number of hints. The counts in heartbeats are too old to prove anything.</summary>
     internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
@@ -20,8 +19,7 @@ internal sealed class HintCounter(
         var view = node.Members.Current;
         var responses = await Task.WhenAll(view.MemberIds.Select(nodeId => nodeId == node.SelfId
             ? CountLocallyAsync()
-            : replicas.WaitUntilSuspectAsync(
-                nodeId, replicas.RequestAsync(view, nodeId, new CountHints(), deadline, cancellationToken), detector.MaxHedgeDelay)));
+            : replicas.RequestUntilSuspectAsync(view, nodeId, new CountHints(), deadline, cancellationToken)));
         return new PendingHintCount(
             responses.OfType<HintsCounted>().Sum(static response => response.Count),
             [.. view.MemberIds.Where((_, index) => responses[index] is not HintsCounted)])

@@ -218,8 +218,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
             return new(nodeId, request, localLister.ListAsync(request, deadline, cancellationToken));
         }
 
-        var response = replicas.RequestAsync(view, nodeId, request, deadline, cancellationToken);
-        return new(nodeId, request, replicas.WaitUntilSuspectAsync(nodeId, response, minWait: detector.MaxHedgeDelay));
+        return new(nodeId, request, replicas.RequestUntilSuspectAsync(view, nodeId, request, deadline, cancellationToken));
     }
 
     private readonly record struct ListCall(string NodeId, ListKeys Request, Task<PeerResponse> Response);

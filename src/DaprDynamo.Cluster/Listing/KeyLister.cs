@@ -29,7 +29,7 @@ internal sealed class KeyLister(
 
     internal async Task<PeerResponse> ListAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (request.Limit is < 1 or > MaxKeysPerPage || request.Partitions.Any(partition => partition < 0 || partition >= space.Count))
+        if (request.Limit is < 1 or > MaxKeysPerPage || !request.Partitions.All(space.Contains))
         {
             return new PeerFailure(PeerFailureKind.Refused, "Unknown partitions, or too many keys requested.");
         }

@@ -43,8 +43,7 @@ internal sealed class LocalReplica(
         var view = node.Members.Current;
         foreach (var partition in list.Partitions)
         {
-            if (partition >= 0 && partition < view.Settings.Space.Count
-                && RejectIfStillCopyingPartitions(view, list.Ring, partition) is { } rejection)
+            if (view.Settings.Space.Contains(partition) && RejectIfStillCopyingPartitions(view, list.Ring, partition) is { } rejection)
             {
                 return rejection;
             }

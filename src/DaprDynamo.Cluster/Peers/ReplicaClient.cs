@@ -237,6 +237,11 @@ internal sealed class ReplicaClient(
         ? Task.FromResult<PeerResponse>(rejection)
         : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler);
 
+    /// <summary>Sends a request, and stops waiting once the peer is suspect and the maximum hedge delay has passed.</summary>
+    internal Task<PeerResponse> RequestUntilSuspectAsync(
+        ClusterView view, string nodeId, PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
+        WaitUntilSuspectAsync(nodeId, RequestAsync(view, nodeId, request, deadline, cancellationToken), minWait: detector.MaxHedgeDelay);
+
     /// <summary>The requests of a bundle that is sent as a whole are all for the acceptor, so the same checks apply to each.</summary>
     private static PeerRequest FirstOf(PeerRequest request) => request is RequestBundle bundle ? bundle.Requests[0] : request;
 

@@ -52,8 +52,8 @@ public sealed class ReportExchange
         var view = _node.Members.Current;
         var deadline = Deadline.After(ProblemsTimeout, _node.Time);
         var peerIds = view.MemberIds.Remove(_node.SelfId);
-        var responses = await Task.WhenAll(peerIds.Select(nodeId => _replicas.WaitUntilSuspectAsync(
-            nodeId, _replicas.RequestAsync(view, nodeId, new ReadProblems(), deadline, cancellationToken), _detector.MaxHedgeDelay)));
+        var responses = await Task.WhenAll(
+            peerIds.Select(nodeId => _replicas.RequestUntilSuspectAsync(view, nodeId, new ReadProblems(), deadline, cancellationToken)));
         return peerIds.Zip(responses).Where(static pair => pair.Second is ProblemsRead)
             .ToDictionary(static pair => pair.First, static pair => ((ProblemsRead)pair.Second).Problems, StringComparer.Ordinal);
     }

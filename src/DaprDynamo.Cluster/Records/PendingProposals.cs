@@ -23,7 +23,7 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
     /// <summary>Returns whether a key has a proposal, or may have one because its register is unreadable.</summary>
     internal ValueTask<bool> MayExistForAsync(Key key)
     {
-        var isKnownToBeSettled = Volatile.Read(ref _isLoaded[space.PartitionOf(key)]) && !registers.InProgress.Contains(key);
+        var isKnownToBeSettled = IsLoaded(space.PartitionOf(key)) && !registers.InProgress.Contains(key);
         return _hasMarks && !isKnownToBeSettled ? registers.MayHaveProposalAsync(key) : new(false);
     }
 
@@ -51,7 +51,7 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
     /// </summary>
     internal async ValueTask LoadAsync(int partition, CancellationToken cancellationToken)
     {
-        if (Volatile.Read(ref _isLoaded[partition]) || !IsIndexed(partition))
+        if (IsLoaded(partition) || !IsIndexed(partition))
         {
             return;
         }

@@ -24,12 +24,10 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
     /// <exception cref="StoreException">The store cannot be read.</exception>
     internal async Task<PeerResponse> ReadAsync(PeerRequest request, CancellationToken cancellationToken) => request switch
     {
-        PullRecords pull when IsPartition(pull.Partition) => await ReadKeysAsync(pull, cancellationToken),
-        PullReceipts pull when IsPartition(pull.Partition) => await ReadReceiptsAsync(pull, cancellationToken),
+        PullRecords pull when node.Space.Contains(pull.Partition) => await ReadKeysAsync(pull, cancellationToken),
+        PullReceipts pull when node.Space.Contains(pull.Partition) => await ReadReceiptsAsync(pull, cancellationToken),
         _ => new PeerFailure(PeerFailureKind.Refused, "Unknown partition."),
     };
-
-    private bool IsPartition(int partition) => partition >= 0 && partition < node.Space.Count;
 
     private async Task<ReceiptsPulled> ReadReceiptsAsync(PullReceipts request, CancellationToken cancellationToken)
     {

@@ -34,6 +34,9 @@ public sealed record PartitionSpace
     /// <summary>The number of partitions, Q.</summary>
     public int Count { get; }
 
+    /// <summary>Returns whether a number is the zero-based index of a partition.</summary>
+    public bool Contains(int partition) => partition >= 0 && partition < Count;
+
     /// <summary>Returns the zero-based index of the partition that contains a key.</summary>
     public int PartitionOf(Key key) => PartitionAt(key.RingPosition);
 

@@ -49,7 +49,7 @@ public sealed class Placement
         {
             var member = sorted[i];
             var isDuplicate = i > 0 && member.NodeId == sorted[i - 1].NodeId;
-            if (isDuplicate || member.Tokens.Any(token => token.Partition < 0 || token.Partition >= space.Count))
+            if (isDuplicate || member.Tokens.Any(token => !space.Contains(token.Partition)))
             {
                 throw new ArgumentException($"Duplicate member '{member.NodeId}', or one of its tokens is out of range.", nameof(members));
             }
