@@ -51,7 +51,6 @@ public sealed class BackupJob(DaprDynamoClient client, SourceOptions options)
     /// <inheritdoc cref="RunAsync(Stream, CancellationToken)" path="/exception"/>
     public async Task<BackupInfo> RunAsync(Func<BackupOrigin, Task<Stream>> openOutput, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(openOutput);
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
         var clusterId = Chain?.ClusterId;
         for (var attempt = 1; ; attempt++)

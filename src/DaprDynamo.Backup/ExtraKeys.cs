@@ -42,8 +42,6 @@ public sealed class ExtraKeys
     public static async Task<ExtraKeys> FindAsync(
         IDaprDynamoClient client, Stream file, KeyFilter filter, WriteOptions options, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(filter);
-        ArgumentNullException.ThrowIfNull(options);
         var saved = new BackupSelection(file, filter);
         await RequireAscendingKeysAsync(saved, cancellationToken);
         var backup = saved.Info!;

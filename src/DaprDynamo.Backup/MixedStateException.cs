@@ -9,10 +9,7 @@ public sealed class MixedStateException(KeyTally keys) : Exception("Existing key
 {
     /// <summary>Returns the cause, in sentences.</summary>
     /// <param name="formatKey">Converts a key to the text to display.</param>
-    public string Describe(Func<string, string> formatKey)
-    {
-        ArgumentNullException.ThrowIfNull(formatKey);
-        return $"The cluster differs from the backup in {CountText.Of(keys.Count, "existing key")}, such as '{formatKey(keys.Example!)}'. "
+    public string Describe(Func<string, string> formatKey) =>
+        $"The cluster differs from the backup in {CountText.Of(keys.Count, "existing key")}, such as '{formatKey(keys.Example!)}'. "
             + "Restoring beside other values would mix two states, so nothing was written.";
-    }
 }

@@ -44,7 +44,6 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     /// <exception cref="IOException">The file could not be read.</exception>
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(input);
         var keys = new BackupSelection(input, Filter) { IsIncrement = options.AppliesChanges, Salvages = Salvages };
         var keyCount = await keys.ReadAsync(cancellationToken).LongCountAsync(cancellationToken);
         await (options.AppliesChanges ? RejectOwnClusterAsync(keys, cancellationToken) : Task.CompletedTask);

@@ -73,11 +73,7 @@ public static class StateStoreHost
     }
 
     /// <summary>Returns the path of the socket of a host that <see cref="Build"/> returned.</summary>
-    public static string SocketPathOf(IHost host)
-    {
-        ArgumentNullException.ThrowIfNull(host);
-        return OptionsOf(host.Services).SocketPath;
-    }
+    public static string SocketPathOf(IHost host) => OptionsOf(host.Services).SocketPath;
 
     /// <summary>
     /// Deletes the saved settings and tokens of the components that sidecars have initialized since the host started. Call it between
@@ -86,7 +82,6 @@ public static class StateStoreHost
     /// <exception cref="IOException">The saved settings cannot be changed.</exception>
     public static void DeleteSettingsOfThisRun(IHost host)
     {
-        ArgumentNullException.ThrowIfNull(host);
         if (!OperatingSystem.IsWindows())
         {
             host.Services.GetRequiredService<ComponentRegistry>().ForgetThisRun();

@@ -106,7 +106,6 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     private async Task<long> DeletePagesAsync(
         KeyRange range, int? quorum, Action<long>? onProgress, CancellationToken stopping, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(range);
         ArgumentException.ThrowIfNullOrEmpty(range.Prefix);
         var countOfRejectedPages = 0L;
         try

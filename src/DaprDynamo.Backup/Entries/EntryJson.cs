@@ -36,7 +36,6 @@ public static class EntryJson
     /// <param name="decode">Converts a key's stored value to the one to write as <see cref="DecodedValueName"/>; null for none.</param>
     public static void Write(Entry entry, IBufferWriter<byte> output, Func<string, RawJson, RawJson>? decode = null)
     {
-        ArgumentNullException.ThrowIfNull(entry);
         using var writer = new Utf8JsonWriter(output, WriterOptions);
         writer.WriteStartObject();
         writer.WriteString("key", entry.Key);

@@ -15,11 +15,8 @@ public sealed class KeyFilter(params IReadOnlyList<string> prefixes)
     public IReadOnlyList<string> ExcludedPrefixes { get; init; } = [];
 
     /// <summary>Returns the one of the <see cref="Prefixes"/> that selects a key; null if the key is not selected.</summary>
-    public string? FindPrefixOf(string key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return ExcludedPrefixes.Any(excluded => Has(key, excluded)) ? null : Prefixes.FirstOrDefault(prefix => Has(key, prefix));
-    }
+    public string? FindPrefixOf(string key) =>
+        ExcludedPrefixes.Any(excluded => Has(key, excluded)) ? null : Prefixes.FirstOrDefault(prefix => Has(key, prefix));
 
     /// <summary>Returns the prefixes of the selected keys that also have another prefix.</summary>
     internal List<string> Within(string outer) =>

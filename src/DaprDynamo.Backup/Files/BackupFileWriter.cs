@@ -28,7 +28,6 @@ public sealed class BackupFileWriter : IAsyncDisposable
     /// <param name="origin">The file is an increment if this has a predecessor.</param>
     public BackupFileWriter(Stream output, BackupOrigin origin)
     {
-        ArgumentNullException.ThrowIfNull(origin);
         _gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
         var format = origin.Predecessor is null ? BackupFormat.Name : BackupFormat.IncrementName;
         _header = new(format, BackupFormat.Version, origin.StartedAt, origin.Prefix, ClientVersion.Current, origin.ClusterId)
@@ -52,8 +51,6 @@ public sealed class BackupFileWriter : IAsyncDisposable
     /// <exception cref="IOException">The destination could not be written, or the entry is too large for the format.</exception>
     public async ValueTask WriteAsync(Entry entry, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(entry);
-
         // Never write a line that readers reject, because they could not read any key after it.
         if (EntryRules.SizeInRequest(entry) + MaxLineOverheadBytes > EntryJson.MaxSizeBytes)
         {
@@ -77,7 +74,6 @@ public sealed class BackupFileWriter : IAsyncDisposable
     public static async Task<BackupInfo> WriteAllAsync(
         Stream output, BackupOrigin origin, IEnumerable<Entry> entries, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(entries);
         await using var file = new BackupFileWriter(output, origin);
         foreach (var entry in entries)
         {

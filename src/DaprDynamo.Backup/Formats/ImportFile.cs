@@ -52,8 +52,6 @@ public sealed class ImportFile : IAsyncDisposable
         Stream input, ImportOptions options, Action<long>? onProgress = null, Func<Entry, byte?>? tagOf = null,
         CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(input);
-        ArgumentNullException.ThrowIfNull(options);
         var file = new ImportFile(input, options);
         try
         {

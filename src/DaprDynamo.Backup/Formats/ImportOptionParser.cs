@@ -10,7 +10,6 @@ public static class ImportOptionParser
     /// <exception cref="FormatException">There is no such encoding.</exception>
     public static Encoding ParseEncoding(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var name = text.Trim();
         var number = name.StartsWith("cp", StringComparison.OrdinalIgnoreCase) ? name[2..] : name;
         var (encoder, decoder) = (EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
@@ -56,7 +55,6 @@ public static class ImportOptionParser
     /// <exception cref="FormatException">A name is empty or occurs twice.</exception>
     public static IReadOnlyList<string> ParseColumns(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var names = text.Split(',', StringSplitOptions.TrimEntries);
         return names.Contains("") || names.Distinct(StringComparer.Ordinal).Count() < names.Length
             ? throw new FormatException($"'{text}' is not a list of different column names, such as id,name,city.")
@@ -65,11 +63,8 @@ public static class ImportOptionParser
 
     /// <summary>Parses a comma-separated list of column types, such as <c>age=number,active=boolean</c>.</summary>
     /// <exception cref="FormatException">An item lacks a column or a known type.</exception>
-    public static IReadOnlyList<(string Column, CellType Type)> ParseTypes(string text)
-    {
-        ArgumentNullException.ThrowIfNull(text);
-        return [.. text.Split(',', StringSplitOptions.TrimEntries).Select(ParseType)];
-    }
+    public static IReadOnlyList<(string Column, CellType Type)> ParseTypes(string text) =>
+        [.. text.Split(',', StringSplitOptions.TrimEntries).Select(ParseType)];
 
     /// <summary>Parses <c>point</c> or <c>comma</c>.</summary>
     /// <exception cref="FormatException">The text is neither.</exception>
@@ -82,17 +77,14 @@ public static class ImportOptionParser
 
     /// <summary>Parses <c>key</c>, <c>value</c> or <c>key,value</c>.</summary>
     /// <exception cref="FormatException">The text is none of these.</exception>
-    public static Base64Parts ParseBase64Parts(string text)
-    {
-        ArgumentNullException.ThrowIfNull(text);
-        return text.ToUpperInvariant().Split(',', StringSplitOptions.TrimEntries) switch
+    public static Base64Parts ParseBase64Parts(string text) =>
+        text.ToUpperInvariant().Split(',', StringSplitOptions.TrimEntries) switch
         {
             ["KEY"] => Base64Parts.Key,
             ["VALUE"] => Base64Parts.Value,
             ["KEY", "VALUE"] or ["VALUE", "KEY"] => Base64Parts.Key | Base64Parts.Value,
             _ => throw new FormatException($"'{text}' does not name the parts in base64. Use 'key', 'value' or 'key,value'."),
         };
-    }
 
     private static (string Column, CellType Type) ParseType(string item)
     {

@@ -9,7 +9,6 @@ public readonly record struct TextExcerpt(string Text, int Start, int End)
     /// <summary>Selects up to <paramref name="maxLength"/> UTF-16 code units, from the character at an index on.</summary>
     public static TextExcerpt Of(string text, int start, int maxLength)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var alignedStart = AlignToCharacter(text, start);
         return new(text, alignedStart, AlignToCharacter(text, Math.Min(text.Length, alignedStart + maxLength)));
     }

@@ -14,13 +14,10 @@ public static class EntryRules
 
     /// <summary>Returns why the store does not accept an entry, as a sentence; null if no reason is known.</summary>
     /// <param name="maxValueSizeBytes">By default, the largest value that a key can hold.</param>
-    public static string? FindError(Entry entry, int maxValueSizeBytes = KeyApi.MaxExtendedValueSizeBytes)
-    {
-        ArgumentNullException.ThrowIfNull(entry);
-        return KeyPath.FindError(entry.Key)
+    public static string? FindError(Entry entry, int maxValueSizeBytes = KeyApi.MaxExtendedValueSizeBytes) =>
+        KeyPath.FindError(entry.Key)
             ?? FindSiblingsError(entry)
             ?? entry.Values.Select(value => FindValueError(value.Json.Utf8.Span, maxValueSizeBytes)).OfType<string>().FirstOrDefault();
-    }
 
     /// <summary>Returns why the store does not accept an entry's expiries at a given time, as sentences; null if it does.</summary>
     internal static string? FindExpiryError(Entry entry, DateTimeOffset now)

@@ -38,7 +38,6 @@ public sealed class EntryWriter(IDaprDynamoClient client, WriteOptions options)
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     public async Task<WriteReport> WriteAsync(IAsyncEnumerable<Entry> entries, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(entries);
         var inFlight = new List<Task>();
         var batch = new List<Entry>();
         var batchSizeBytes = 0L;

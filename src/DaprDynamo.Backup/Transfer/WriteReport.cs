@@ -41,13 +41,10 @@ public sealed record WriteReport
 
     /// <summary>Returns a sentence about the <see cref="Locks"/>; null if there are none.</summary>
     /// <param name="formatKey">Converts a key to the text to display.</param>
-    public string? DescribeLocks(Func<string, string> formatKey)
-    {
-        ArgumentNullException.ThrowIfNull(formatKey);
-        return Locks.Example is { } key
+    public string? DescribeLocks(Func<string, string> formatKey) =>
+        Locks.Example is { } key
             ? $"The restore leaves {CountText.Of(Locks.Count, "live lock")} alone, such as '{formatKey(key)}'."
             : null;
-    }
 
     /// <summary>Returns the report of one rejected entry.</summary>
     internal static WriteReport Of(Rejection rejection) => new() { Rejected = 1, Rejections = [rejection] };

@@ -39,7 +39,6 @@ public sealed partial record FolderDelimiters
     /// <returns>The length of that folder's path; null if no delimiter follows.</returns>
     public int? FindFolderEnd(string key, int start)
     {
-        ArgumentNullException.ThrowIfNull(key);
         var first = EndOf(_first);
         var second = _second is null ? null : EndOf(_second);
         var end = first is null || second < first ? second : first;

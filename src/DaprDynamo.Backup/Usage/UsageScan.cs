@@ -26,7 +26,6 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     public async Task RunAsync(Action<long> onProgress, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(onProgress);
         while (_prefixes.Count > 0)
         {
             var (prefix, after) = (_prefixes.Peek(), _after);

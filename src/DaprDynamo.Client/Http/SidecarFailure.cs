@@ -29,8 +29,6 @@ internal static partial class SidecarFailure
     /// <param name="message">The sidecar's error message.</param>
     internal static bool MayHaveBeenDelivered(string message)
     {
-        ArgumentNullException.ThrowIfNull(message);
-
         // If the sidecar has retried, assume that the request may have arrived. Its message describes only the last attempt, and an earlier
         // one may have been delivered.
         if (FailedAfterRetriesPattern().IsMatch(message))

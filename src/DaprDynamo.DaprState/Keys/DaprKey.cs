@@ -13,16 +13,13 @@ public abstract record DaprKey(string AppId, string Name)
     /// always right for workflows, whose names contain none.
     /// </summary>
     /// <returns>Null if the key does not have one of Dapr's forms.</returns>
-    public static DaprKey? Parse(string key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return key.Split(Delimiter, 3) switch
+    public static DaprKey? Parse(string key) =>
+        key.Split(Delimiter, 3) switch
         {
             [{ Length: > 0 } appId, { Length: > 0 } name] => new ApplicationKey(appId, name),
             [{ Length: > 0 } appId, { Length: > 0 } type, var idAndName] => ParseActorKey(appId, type, idAndName),
             _ => null,
         };
-    }
 
     private static DaprKey? ParseActorKey(string appId, string type, string idAndName)
     {

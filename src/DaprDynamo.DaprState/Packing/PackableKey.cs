@@ -8,8 +8,6 @@ public sealed record PackableKey(WorkflowId Instance, Slot Slot)
     /// <returns>Null for a key that is always stored as it is.</returns>
     public static PackableKey? Parse(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
-
         // Every key that the state store receives passes here, and the first test allocates nothing.
         return key.Contains(WorkflowApp.ActorTypeStart, StringComparison.Ordinal)
             && DaprKey.Parse(key) is WorkflowKey parsed
@@ -21,7 +19,6 @@ public sealed record PackableKey(WorkflowId Instance, Slot Slot)
     /// <summary>Parses many keys. Consecutive keys of one instance share the work, and their <see cref="Instance"/>.</summary>
     public static IEnumerable<PackableKey?> ParseAll(IEnumerable<string> keys)
     {
-        ArgumentNullException.ThrowIfNull(keys);
         WorkflowId? instance = null;
         var prefix = "";
         foreach (var key in keys)

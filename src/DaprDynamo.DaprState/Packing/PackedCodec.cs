@@ -18,7 +18,6 @@ public static class PackedCodec
 
     public static ReadOnlyMemory<byte> Encode(PackedRecord record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         const int UsualHeaderSizeBytes = 64;
         using var stream = new MemoryStream(
             UsualHeaderSizeBytes + record.Segments.Length + record.Entries.Values.Sum(static value => value.Length + sizeof(int)));

@@ -27,7 +27,6 @@ public sealed class PackedSave
     /// <param name="changes">The new values; null for a delete. Deleting the metadata deletes the whole instance.</param>
     public PackedSave(PackedRecord? head, IReadOnlyDictionary<Slot, ReadOnlyMemory<byte>?> changes)
     {
-        ArgumentNullException.ThrowIfNull(changes);
         _head = head;
         _changes = changes;
         _isPurge = changes.TryGetValue(Slot.Metadata, out var metadata) && metadata is null;
@@ -56,7 +55,6 @@ public sealed class PackedSave
     /// <returns>The writes, with that of the head last; null if the segments are not those that the head lists.</returns>
     public IReadOnlyList<RecordWrite>? Plan(IReadOnlyList<PackedRecord?> segments, long newExecution)
     {
-        ArgumentNullException.ThrowIfNull(segments);
         if (SegmentsToRead.Where((range, index) => !IsListed(range, segments[index])).Any())
         {
             return null;

@@ -27,8 +27,6 @@ public static class StaleEntries
     public static async Task DeleteAsync(
         IDaprDynamoClient client, WorkflowId instance, Predicate<Slot> isStale, string metadataETag, CancellationToken stop)
     {
-        ArgumentNullException.ThrowIfNull(client);
-        ArgumentNullException.ThrowIfNull(instance);
         var staleKeys = client.ListAsync(instance.KeyPrefix, cancellationToken: stop)
             .Where(key => EntryOf(instance, key) is { } entry && isStale(entry));
         await foreach (var keys in staleKeys.Chunk(DeletesPerPart))

@@ -18,7 +18,6 @@ public sealed class WorkflowPurger(IDaprDynamoClient client, PurgeRule rule)
     /// <summary>Decides about an instance, and changes nothing.</summary>
     public async Task<PurgeVerdict> JudgeAsync(WorkflowSummary summary, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(summary);
         var verdict = await ApplyRuleAsync(summary, now, cancellationToken);
         return verdict == PurgeVerdict.Remove ? await new DescendantCheck(new(_source)).JudgeAsync(summary, cancellationToken) : verdict;
     }

@@ -22,9 +22,6 @@ public readonly record struct StateEntry(ReadOnlyMemory<byte> Value, string? ETa
     /// Converts the result of a read. A key has siblings only after unconditional writes through the HTTP API. Every node returns them in
     /// the same order, so every application sees the same one. The ETag covers them all, so the next write replaces them all.
     /// </summary>
-    public static StateEntry Of(Versioned<RawJson> stored)
-    {
-        ArgumentNullException.ThrowIfNull(stored);
-        return stored.Exists ? new(StateValue.Decode(stored.Siblings[^1]), stored.ETag ?? "") { ExpiresAt = stored.ExpiresAt } : Absent;
-    }
+    public static StateEntry Of(Versioned<RawJson> stored) =>
+        stored.Exists ? new(StateValue.Decode(stored.Siblings[^1]), stored.ETag ?? "") { ExpiresAt = stored.ExpiresAt } : Absent;
 }

@@ -28,7 +28,6 @@ public sealed class ClientStateSource(IDaprDynamoClient client) : IStateSource
     public async Task<IReadOnlyList<T>> ReadAsync<T>(
         IReadOnlyList<string> keys, Func<string, Versioned<RawJson>, T> convert, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(convert);
         if (keys is [var only] && CanStartKey(only))
         {
             // Read one key without a batch: a single request goes to the key's proposer, and can be coalesced with concurrent requests.

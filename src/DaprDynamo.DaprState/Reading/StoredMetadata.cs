@@ -12,7 +12,6 @@ public sealed record StoredMetadata(StateEntry Entry, PackedRecord? Head = null)
 {
     public static StoredMetadata Of(Versioned<RawJson> stored)
     {
-        ArgumentNullException.ThrowIfNull(stored);
         var plain = StateEntry.Of(stored);
         if (stored.HasConflict && stored.Siblings.Any(static sibling => PackedCodec.IsPacked(StateValue.Decode(sibling).Span)))
         {

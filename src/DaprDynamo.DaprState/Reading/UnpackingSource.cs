@@ -14,17 +14,13 @@ public sealed class UnpackingSource(IStateSource source)
 
     private static readonly StateEntry Overtaken = new(default, ETag: "") { Problem = "The workflow changes faster than it can be read." };
 
-    public async Task<StoredMetadata> ReadMetadataAsync(WorkflowId id, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(id);
-        return (await source.ReadAsync([id.MetadataKey], static (_, stored) => StoredMetadata.Of(stored), cancellationToken))[0];
-    }
+    public async Task<StoredMetadata> ReadMetadataAsync(WorkflowId id, CancellationToken cancellationToken) =>
+        (await source.ReadAsync([id.MetadataKey], static (_, stored) => StoredMetadata.Of(stored), cancellationToken))[0];
 
     /// <summary>Reads the segments that a save needs, and plans it.</summary>
     /// <returns>Null if the instance has changed since its head was read, or a segment is missing or corrupt.</returns>
     public async Task<IReadOnlyList<RecordWrite>?> PlanAsync(WorkflowId id, PackedSave save, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(save);
         List<string> keys = [.. save.SegmentsToRead.Select(range => id.KeyPrefix + range.First)];
         var segments = await ReadStoredAsync(keys, static (_, entry) => PackedCodec.Decode(entry.Value), cancellationToken);
         return save.Plan(segments, Random.Shared.NextInt64());
@@ -36,9 +32,6 @@ public sealed class UnpackingSource(IStateSource source)
     public async Task<IReadOnlyList<T>> ReadAsync<T>(
         IReadOnlyList<string> keys, Func<string, StateEntry, T> convert, Predicate<WorkflowId> isUnpacked, CancellationToken stop)
     {
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentNullException.ThrowIfNull(convert);
-        ArgumentNullException.ThrowIfNull(isUnpacked);
         var results = new T[keys.Count];
         List<int> plainIndexes = [];
         var readById = new Dictionary<WorkflowId, InstanceRead>();

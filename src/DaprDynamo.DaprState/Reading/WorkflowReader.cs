@@ -23,7 +23,6 @@ public sealed class WorkflowReader(IStateSource source)
     public async Task<IReadOnlyList<WorkflowSummary>> ReadSummariesAsync(
         IReadOnlyList<WorkflowId> ids, int maxTextLength, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(ids);
         var probeById = new Dictionary<WorkflowId, SummaryProbe>();
         var remaining = ids;
         for (var attempt = 0; attempt < MaxAttempts && remaining.Count > 0; attempt++)
@@ -42,8 +41,6 @@ public sealed class WorkflowReader(IStateSource source)
     public async Task<IReadOnlyList<WorkflowEvent>> ReadStepAsync(
         WorkflowSummary summary, WorkflowStep step, int maxTextLength, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(summary);
-        ArgumentNullException.ThrowIfNull(step);
         int[] indexes = step.LastEvent is { } last ? [step.FirstEvent, last] : [step.FirstEvent];
         var values = await ReadInExecutionAsync(summary, indexes.Select(WorkflowKey.HistoryName), maxTextLength, cancellationToken);
         return [.. values?.Select(value => value.Event) ?? []];

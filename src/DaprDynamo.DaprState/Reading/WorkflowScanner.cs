@@ -45,7 +45,6 @@ public sealed class WorkflowScanner(IStateSource source)
     public async IAsyncEnumerable<ScanStep> ScanAsync(
         WorkflowFilter filter, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(filter);
         await foreach (var (app, position) in FindAppsAsync(filter.AppId, after, cancellationToken))
         {
             if (app is null)
@@ -67,7 +66,6 @@ public sealed class WorkflowScanner(IStateSource source)
     public async IAsyncEnumerable<AppSearchStep> FindAppsAsync(
         string? appId, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(after);
         var candidates = appId is null ? FindAppIdsAsync(after, cancellationToken) : new[] { ((string?)appId, "") }.ToAsyncEnumerable();
         await foreach (var (candidate, position) in candidates)
         {

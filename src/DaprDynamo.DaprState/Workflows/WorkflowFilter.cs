@@ -37,7 +37,6 @@ public sealed record WorkflowFilter
 
     public bool Includes(WorkflowId id)
     {
-        ArgumentNullException.ThrowIfNull(id);
         var hasId = IsWholeId ? id.InstanceId == IdPrefix : id.InstanceId.StartsWith(IdPrefix, StringComparison.Ordinal);
         return hasId && (AppId is null || AppId == id.App.AppId) && (Namespace is null || Namespace == id.App.Namespace);
     }
@@ -45,7 +44,6 @@ public sealed record WorkflowFilter
     /// <summary>An instance that is either running or suspended matches both, so that no filter hides it.</summary>
     public bool Includes(WorkflowSummary summary)
     {
-        ArgumentNullException.ThrowIfNull(summary);
         var hasStatus = Status is null || Status == summary.Status
             || (summary.Status == WorkflowStatus.Unfinished && Status is WorkflowStatus.Running or WorkflowStatus.Suspended);
         return hasStatus && Includes(summary.Id) && summary.Name.Contains(Name, StringComparison.OrdinalIgnoreCase);

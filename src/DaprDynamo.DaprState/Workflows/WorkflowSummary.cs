@@ -47,9 +47,6 @@ public sealed record WorkflowSummary(WorkflowId Id, WorkflowStatus Status)
     public TimeSpan? DurationAt(DateTimeOffset now) =>
         (IsInProgress ? now : End?.At) - StartedAt is { } duration ? TimeSpan.FromTicks(Math.Max(0, duration.Ticks)) : null;
 
-    public WorkflowId Resolve(RelatedWorkflow related)
-    {
-        ArgumentNullException.ThrowIfNull(related);
-        return new(new(related.AppId ?? Id.App.AppId, related.Namespace ?? Id.App.Namespace), related.InstanceId);
-    }
+    public WorkflowId Resolve(RelatedWorkflow related) =>
+        new(new(related.AppId ?? Id.App.AppId, related.Namespace ?? Id.App.Namespace), related.InstanceId);
 }
