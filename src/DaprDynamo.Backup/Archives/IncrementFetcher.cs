@@ -3,23 +3,16 @@ using DaprDynamo.Backup.Chains;
 namespace DaprDynamo.Backup.Archives;
 
 /// <summary>Opens a chain's increments ahead of their reader, several at a time, because each costs a round trip to S3.</summary>
-internal sealed class IncrementFetcher : IAsyncDisposable
+/// <param name="newestFirst">The files that the reader may ask for.</param>
+internal sealed class IncrementFetcher(IBackupStore store, IEnumerable<IncrementName> newestFirst, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
     // Each open file holds up to 4 MiB.
     private const int MaxOpenCount = 16;
 
-    private readonly IBackupStore _store;
-    private readonly Queue<IncrementName> _waiting;
+    private readonly Queue<IncrementName> _waiting = new(newestFirst);
     private readonly Queue<(IncrementName Name, Task<Stream> Opening)> _started = new();
-    private readonly CancellationTokenSource _abort;
-
-    /// <param name="newestFirst">The files that the reader may ask for.</param>
-    internal IncrementFetcher(IBackupStore store, IEnumerable<IncrementName> newestFirst, CancellationToken cancellationToken)
-    {
-        _store = store;
-        _waiting = new(newestFirst);
-        _abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-    }
+    private readonly CancellationTokenSource _abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
     /// <summary>Opens a file that is older than the previous one. The files in between are of another branch, and are dropped.</summary>
     /// <exception cref="IOException">The file is missing, or cannot be read.</exception>
@@ -63,6 +56,6 @@ internal sealed class IncrementFetcher : IAsyncDisposable
             _started.Enqueue((name, StartAsync(name)));
         }
 
-        async Task<Stream> StartAsync(IncrementName name) => await _store.OpenAsync(name.ToString(), _abort.Token);
+        async Task<Stream> StartAsync(IncrementName name) => await store.OpenAsync(name.ToString(), _abort.Token);
     }
 }

@@ -7,21 +7,14 @@ namespace DaprDynamo.Backup.Files;
 /// The raw bytes of a backup file, which may come from a pipe. It looks at the first bytes to detect gzip, and remembers the last bytes,
 /// because .NET's decompressor does not report a file whose gzip trailer is cut off.
 /// </summary>
-internal sealed class BackupInput : AsyncReadStream
+/// <param name="start">The bytes that have already been read from <paramref name="input"/>.</param>
+internal sealed class BackupInput(Stream input, ReadOnlyMemory<byte> start) : AsyncReadStream
 {
-    private readonly Stream _input;
-    private ReadOnlyMemory<byte> _unreadStart;
+    private ReadOnlyMemory<byte> _unreadStart = start;
     private uint _lastFourBytes;
 
-    private BackupInput(Stream input, ReadOnlyMemory<byte> start)
-    {
-        _input = input;
-        _unreadStart = start;
-        IsGzip = start.Span is [0x1F, 0x8B];
-    }
-
     /// <summary>Whether the file is compressed. A backup that was decompressed, for example by a browser, is still valid.</summary>
-    internal bool IsGzip { get; }
+    internal bool IsGzip { get; } = start.Span is [0x1F, 0x8B];
 
     /// <param name="input">The file, which the caller disposes of.</param>
     internal static async Task<BackupInput> OpenAsync(Stream input, CancellationToken cancellationToken)
@@ -48,7 +41,7 @@ internal sealed class BackupInput : AsyncReadStream
         }
         else
         {
-            sizeBytes = await _input.ReadAsync(buffer, cancellationToken);
+            sizeBytes = await input.ReadAsync(buffer, cancellationToken);
         }
 
         foreach (var last in buffer.Span[Math.Max(0, sizeBytes - sizeof(uint))..sizeBytes])

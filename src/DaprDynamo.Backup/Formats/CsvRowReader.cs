@@ -45,20 +45,15 @@ internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? Mi
 }
 
 /// <summary>Reads rows with CsvHelper. A quote in the middle of an unquoted cell, as in <c>5" disk</c>, is ordinary text.</summary>
-internal sealed class CsvRowReader : IAsyncDisposable
+/// <param name="text">UTF-8 text, which the caller disposes of.</param>
+internal sealed class CsvRowReader(Stream text, char delimiter, bool hasQuoting, RecordSizeLimit limit) : IAsyncDisposable
 {
     // Excel's limit. Without one, a line of delimiters would take far more memory than its size.
     private const int MaxCells = 16_384;
 
-    private readonly CsvReader _csv;
-    private readonly RecordSizeLimit _limit;
-    private readonly byte _delimiter;
-    private readonly bool _hasQuoting;
-
-    /// <summary>Creates a reader of UTF-8 text, which it does not dispose.</summary>
-    internal CsvRowReader(Stream text, char delimiter, bool hasQuoting, RecordSizeLimit limit)
-    {
-        var options = new CsvReaderOptions
+    private readonly CsvReader _csv = CsvReader.Create(
+        text,
+        new CsvReaderOptions
         {
             Separator = delimiter,
             Mode = hasQuoting ? CsvMode.Rfc4180 : CsvMode.NoEscape,
@@ -66,12 +61,8 @@ internal sealed class CsvRowReader : IAsyncDisposable
             TrimWhitespace = true,
             TrackLineNumbers = true,
             MaxRecordSize = limit.SizeBytes,
-        };
-        _csv = CsvReader.Create(text, options, leaveOpen: true);
-        _limit = limit;
-        _delimiter = (byte)delimiter;
-        _hasQuoting = hasQuoting;
-    }
+        },
+        leaveOpen: true);
 
     /// <summary>The index of the column that holds siblings, whose cells have a limit of their own; null if there is none.</summary>
     internal int? SiblingsColumn { get; set; }
@@ -93,7 +84,7 @@ internal sealed class CsvRowReader : IAsyncDisposable
         {
             // The reader recovers from all other malformed input.
             OversizedLine = tooLarge.LineNumber;
-            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), _hasQuoting ? " A closing quote may be missing." : "");
+            throw limit.Exceeded(new RecordPosition(tooLarge.LineNumber), hasQuoting ? " A closing quote may be missing." : "");
         }
     }
 
@@ -125,10 +116,10 @@ internal sealed class CsvRowReader : IAsyncDisposable
             var raw = _csv.GetRawSpan(i);
             var trimmed = raw.Trim(" \t"u8);
             isTrimmed |= trimmed.Length < raw.Length;
-            var isQuoted = _hasQuoting && trimmed.StartsWith((byte)'"');
+            var isQuoted = hasQuoting && trimmed.StartsWith((byte)'"');
             misquotedCell ??= isQuoted && !HasMatchingQuotes(trimmed) ? i : null;
             hasQuotedCell |= isQuoted;
-            needsQuotes |= isQuoted && trimmed is [_, .. var inner, _] && inner.ContainsAny([(byte)'"', (byte)'\n', _delimiter]);
+            needsQuotes |= isQuoted && trimmed is [_, .. var inner, _] && inner.ContainsAny([(byte)'"', (byte)'\n', (byte)delimiter]);
 
             var sizeBytes = trimmed.Length - (isQuoted ? trimmed.Count((byte)'"') / 2 : 0);
             if (sizeBytes > (i == SiblingsColumn ? RecordSizeLimit.ForSiblingsCell.SizeBytes : remainingBytes))

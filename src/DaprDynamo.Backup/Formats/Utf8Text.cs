@@ -7,7 +7,7 @@ namespace DaprDynamo.Backup.Formats;
 /// Reads a file as UTF-8 without a byte order mark. The file's encoding is the one that its mark or the user names, and otherwise UTF-8.
 /// An invalid byte is an error.
 /// </summary>
-internal sealed class Utf8Text : AsyncReadStream
+internal sealed class Utf8Text(Stream content, Encoding encoding, ImportOptionNames names) : AsyncReadStream
 {
     private const int SignatureSizeBytes = 64;
 
@@ -15,18 +15,10 @@ internal sealed class Utf8Text : AsyncReadStream
     private static readonly Encoding[] MarkedEncodings =
         Array.ConvertAll(["utf-8", "utf-32LE", "utf-32BE", "utf-16LE", "utf-16BE"], ImportOptionParser.ParseEncoding);
 
-    private readonly Stream _text;
-    private readonly ImportOptionNames _names;
+    private readonly Stream _text = Encoding.CreateTranscodingStream(content, encoding, Encoding.UTF8);
     private LineCounter _lines;
 
-    private Utf8Text(Stream content, Encoding encoding, ImportOptionNames names)
-    {
-        _text = Encoding.CreateTranscodingStream(content, encoding, Encoding.UTF8);
-        _names = names;
-        EncodingName = encoding.WebName;
-    }
-
-    internal string EncodingName { get; }
+    internal string EncodingName => encoding.WebName;
 
     /// <param name="content">The file. It is not disposed.</param>
     /// <exception cref="ImportException">The file is not text, or its byte order mark contradicts the options.</exception>
@@ -74,7 +66,7 @@ internal sealed class Utf8Text : AsyncReadStream
         catch (DecoderFallbackException invalid)
         {
             var place = $"0x{Convert.ToHexString(invalid.BytesUnknown ?? [])}, on line {_lines.Line} or later";
-            throw WrongEncoding($"The file is not valid {EncodingName} ({place}). It has another encoding, or is cut off.", _names);
+            throw WrongEncoding($"The file is not valid {EncodingName} ({place}). It has another encoding, or is cut off.", names);
         }
     }
 
