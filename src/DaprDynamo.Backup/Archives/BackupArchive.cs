@@ -86,10 +86,10 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
     private Task<bool> TryForSummaryAsync(BackupSummary summary, Func<Task> step) => StoreCalls.TryAsync(
         $"'{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size", report, step);
 
-    private async Task VerifyAsync(string name, BackupInfo backup, CancellationToken cancellationToken)
+    private Task<BackupInfo> VerifyAsync(string name, BackupInfo backup, CancellationToken cancellationToken)
     {
         var location = store.LocationOf(name);
-        try
+        return StoreCalls.RequireAsync($"The backup in '{location}' could not be verified", async () =>
         {
             var stored = await ReadIfIntactAsync(name, cancellationToken);
             if (stored is null)
@@ -99,15 +99,10 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
                 throw new ArchiveException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
             }
 
-            if (stored.Checksum != backup.Checksum)
-            {
-                throw new ArchiveException($"Another job began in the same millisecond, and has replaced '{location}' with its backup.");
-            }
-        }
-        catch (Exception failure) when (StorageFailure.Is(failure))
-        {
-            throw new ArchiveException($"The backup in '{location}' could not be verified. {StorageFailure.Explain(failure)}");
-        }
+            return stored.Checksum == backup.Checksum
+                ? stored
+                : throw new ArchiveException($"Another job began in the same millisecond, and has replaced '{location}' with its backup.");
+        });
     }
 
     /// <returns>Null if the file is damaged or missing.</returns>

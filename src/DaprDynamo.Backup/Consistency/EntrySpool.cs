@@ -1,4 +1,5 @@
 using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Backup.Consistency;
@@ -29,9 +30,8 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
 
     internal bool HasChanges => _buffer.Count > 0 || _changeRuns.Count > 0;
 
-    /// <summary>Returns whether a file could not be written. .NET reports the Unix error EFBIG as an invalid argument.</summary>
-    internal static bool IsFileFailure(Exception failure) => failure is IOException
-        || (failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal));
+    /// <summary>Returns whether a file could not be written.</summary>
+    internal static bool IsFileFailure(Exception failure) => failure is IOException || StorageFailure.IsFileTooLarge(failure);
 
     /// <param name="entries">The next entries of the scan, in order.</param>
     internal void AddScanned(IEnumerable<Entry> entries) => _scan.Append(entries);

@@ -16,6 +16,6 @@ internal static class StorageFailure
     };
 
     /// <summary>Recognizes the Unix error EFBIG, as on FAT32 at 4 GiB. .NET reports it as an invalid argument, without its code.</summary>
-    private static bool IsFileTooLarge(Exception failure) =>
+    internal static bool IsFileTooLarge(Exception failure) =>
         failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
@@ -6,6 +5,7 @@ using System.Xml.Linq;
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Updates;
 using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
@@ -26,8 +26,6 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
     // The read quorums to try, in order, if the strong read of the data-protection keys fails: first the cluster's default (null), then a
     // single node, because two of three nodes may be down.
     private static readonly int?[] FallbackQuorums = [null, 1];
-
-    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
 
     private ClientTelemetry Telemetry => client.KeyConnection.Telemetry;
 
@@ -130,20 +128,14 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
     private static bool IsArrayOfStrings(JsonElement value) =>
         value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static item => item.ValueKind == JsonValueKind.String);
 
-    private static RawJson Serialize(IReadOnlyList<string> keys)
+    private static RawJson Serialize(IReadOnlyList<string> keys) => JsonParts.Write(writer =>
     {
-        var body = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(body, WriterOptions))
+        writer.WriteStartArray();
+        foreach (var key in keys)
         {
-            writer.WriteStartArray();
-            foreach (var key in keys)
-            {
-                writer.WriteStringValue(key);
-            }
-
-            writer.WriteEndArray();
+            writer.WriteStringValue(key);
         }
 
-        return new RawJson(body.WrittenMemory);
-    }
+        writer.WriteEndArray();
+    });
 }

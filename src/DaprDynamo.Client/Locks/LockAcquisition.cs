@@ -29,25 +29,18 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
 
     /// <summary>Tries once to acquire the lock, without waiting for its release.</summary>
     /// <returns>Null if another client holds the lock.</returns>
-    internal async Task<LockLease?> TryAcquireAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await AttemptAsync(cancellationToken).ConfigureAwait(false)).Lease;
-        }
-        catch
-        {
-            await ReleaseLockIfCreatedAsync().ConfigureAwait(false);
-            throw;
-        }
-    }
+    internal async Task<LockLease?> TryAcquireAsync(CancellationToken cancellationToken) =>
+        (await ReleaseOnFailureAsync(AttemptAsync(cancellationToken)).ConfigureAwait(false)).Lease;
 
     /// <summary>Retries until the lock is acquired, even during outages of the cluster.</summary>
-    internal async Task<LockLease> AcquireAsync(CancellationToken cancellationToken)
+    internal Task<LockLease> AcquireAsync(CancellationToken cancellationToken) =>
+        ReleaseOnFailureAsync(AttemptUntilAcquiredAsync(cancellationToken));
+
+    private async Task<T> ReleaseOnFailureAsync<T>(Task<T> acquisition)
     {
         try
         {
-            return await AttemptUntilAcquiredAsync(cancellationToken).ConfigureAwait(false);
+            return await acquisition.ConfigureAwait(false);
         }
         catch
         {

@@ -46,9 +46,7 @@ internal sealed class ClusterClock(TimeProvider time)
     {
         lock (_lock)
         {
-            return FindReport(node) is { TimeMs: { } timeMs } report
-                ? timeMs + (long)time.GetElapsedTime(report.ReceivedAt).TotalMilliseconds
-                : null;
+            return EstimateFrom(FindReport(node));
         }
     }
 
@@ -57,9 +55,7 @@ internal sealed class ClusterClock(TimeProvider time)
     {
         lock (_lock)
         {
-            return IfRecent(_newestTime) is { } report
-                ? report.TimeMs + (long)time.GetElapsedTime(report.ReceivedAt).TotalMilliseconds
-                : null;
+            return EstimateFrom(IfRecent(_newestTime));
         }
     }
 
@@ -93,6 +89,9 @@ internal sealed class ClusterClock(TimeProvider time)
     private static long? ReadTime(HttpResponseMessage response, string header) =>
         response.Headers.NonValidated.TryGetValues(header, out var values)
         && long.TryParse(values.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var timeMs) ? timeMs : null;
+
+    private long? EstimateFrom(Report? report) =>
+        report?.TimeMs is { } timeMs ? timeMs + (long)time.GetElapsedTime(report.ReceivedAt).TotalMilliseconds : null;
 
     private Report? FindReport(NodeAddress node) => (IfRecent(_reports.GetValueOrDefault(node)), IfRecent(_newestTime)) switch
     {

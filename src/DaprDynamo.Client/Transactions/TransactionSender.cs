@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Client.Updates;
@@ -39,12 +38,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
                 return result;
             }
 
-            if (tries == maxTries)
-            {
-                throw KeyUpdate.CreateConflictException(tries);
-            }
-
-            await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);
+            await KeyUpdate.BackOffAfterConflictAsync(tries, maxTries, time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -29,12 +29,7 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
                 return written;
             }
 
-            if (tries == update.MaxTries)
-            {
-                throw KeyUpdate.CreateConflictException(tries);
-            }
-
-            await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);
+            await KeyUpdate.BackOffAfterConflictAsync(tries, update.MaxTries, time, cancellationToken).ConfigureAwait(false);
         }
     }
 

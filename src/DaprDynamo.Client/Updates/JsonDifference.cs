@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -23,7 +22,8 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
         }
 
         _moves = new();
-        var result = Write(writer => WriteChanged(writer, "", JsonParts.Parse(stored), JsonParts.Parse(before), JsonParts.Parse(after)));
+        var result = JsonParts.Write(
+            writer => WriteChanged(writer, "", JsonParts.Parse(stored), JsonParts.Parse(before), JsonParts.Parse(after)));
         return _moves.FindPath() is { } path
             ? throw CreateException(path, $"the object has members that the type does not read, and may have been moved. {Remedy}")
             : result;
@@ -32,19 +32,10 @@ internal sealed class JsonDifference(string key, bool ignoresCase)
     /// <summary>Unites two siblings that were changed into the same value, and so differ only in what the type does not know.</summary>
     /// <exception cref="NotSupportedException">They have different values for such a member.</exception>
     internal RawJson Unite(RawJson first, RawJson second) =>
-        first == second ? first : Write(writer => WriteUnion(writer, "", JsonParts.Parse(first), JsonParts.Parse(second)));
+        first == second ? first : JsonParts.Write(writer => WriteUnion(writer, "", JsonParts.Parse(first), JsonParts.Parse(second)));
 
     internal NotSupportedException CreateException(string path, string reason) =>
         new($"The key '{key}' was not updated, because that would lose data at '{path}': {reason}.");
-
-    private static RawJson Write(Action<Utf8JsonWriter> write)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using var writer = new Utf8JsonWriter(buffer, new() { Encoder = ApiJson.Encoder });
-        write(writer);
-        writer.Flush();
-        return new(buffer.WrittenMemory);
-    }
 
     private static void Copy(Utf8JsonWriter writer, JsonElement json) =>
         writer.WriteRawValue(JsonParts.TextOf(json), skipInputValidation: true);

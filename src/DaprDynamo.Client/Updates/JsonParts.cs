@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -5,13 +6,22 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Updates;
 
-/// <summary>Takes JSON apart and compares it. The default <see cref="JsonElement"/> stands for a part that is absent.</summary>
+/// <summary>Writes, splits and compares JSON. The default <see cref="JsonElement"/> stands for a part that is absent.</summary>
 internal static class JsonParts
 {
     internal static JsonElement Parse(RawJson json)
     {
         var reader = new Utf8JsonReader(json.Utf8.Span, new JsonReaderOptions { MaxDepth = KeyApi.MaxAnswerDepth });
         return JsonElement.ParseValue(ref reader);
+    }
+
+    internal static RawJson Write(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, new() { Encoder = ApiJson.Encoder });
+        write(writer);
+        writer.Flush();
+        return new(buffer.WrittenMemory);
     }
 
     internal static bool IsContainer(JsonElement json) => json.ValueKind is JsonValueKind.Object or JsonValueKind.Array;

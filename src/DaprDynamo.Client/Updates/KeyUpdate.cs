@@ -1,3 +1,4 @@
+using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -8,11 +9,16 @@ internal static class KeyUpdate
 {
     internal const int DefaultMaxTries = 100;
 
-    internal static DaprDynamoException CreateConflictException(int tries) =>
-        new($"The update was not applied: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
-        {
-            Outcome = OperationOutcome.NotApplied,
-        };
+    /// <summary>Waits before the next attempt, after an attempt that conflicted with another write.</summary>
+    /// <exception cref="DaprDynamoException">The attempt was the last one.</exception>
+    internal static Task BackOffAfterConflictAsync(int tries, int maxTries, TimeProvider time, CancellationToken cancellationToken) =>
+        tries < maxTries
+            ? Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken)
+            : throw new DaprDynamoException(
+                $"The update was not applied: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
+            {
+                Outcome = OperationOutcome.NotApplied,
+            };
 }
 
 /// <summary>The arguments of a read-modify-write operation.</summary>
