@@ -22,33 +22,27 @@ internal static class WriteProbe
         var startedAt = Stopwatch.GetTimestamp();
         while (true)
         {
-            var failure = await TryWriteAsync(client, cancellationToken).ConfigureAwait(false);
-            if (failure is null)
+            try
             {
+                // Probe with a rejected write: the replicas agree on a rejection as they do on a write, but no list or watch shows it.
+                await client.TryReplaceAsync(AbsentKey, 0, etag: "*", cancellationToken: cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception failure) when (
+                failure is DaprDynamoUnavailableException or QuorumNotReachedException or DaprDynamoOverloadedException)
+            {
+                if (Stopwatch.GetElapsedTime(startedAt) > Timeout)
+                {
+                    throw new TimeoutException($"The test cluster has completed no write within {Timeout.TotalSeconds} seconds.", failure);
+                }
+            }
+            catch (DaprDynamoException)
+            {
+                // Any other error is what the test's settings ask for.
                 return;
             }
 
-            if (Stopwatch.GetElapsedTime(startedAt) > Timeout)
-            {
-                throw new TimeoutException($"The test cluster has completed no write within {Timeout.TotalSeconds} seconds.", failure);
-            }
-
             await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <returns>Null unless the write has failed for a reason that passes. Any other error is what the test's settings ask for.</returns>
-    private static async Task<DaprDynamoException?> TryWriteAsync(DaprDynamoClient client, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // Probe with a write that is rejected: the replicas agree on a rejection as they do on a write, but no list or watch shows it.
-            await client.TryReplaceAsync(AbsentKey, 0, etag: "*", cancellationToken: cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-        catch (DaprDynamoException failure)
-        {
-            return failure is DaprDynamoUnavailableException or QuorumNotReachedException or DaprDynamoOverloadedException ? failure : null;
         }
     }
 }
