@@ -134,7 +134,7 @@ internal static class SqliteStoreFactory
         try
         {
             using var connection = file.OpenReader();
-            using var metadata = new MetadataTable(connection, file.ExceptionFactory);
+            var metadata = new MetadataTable(connection, file.ExceptionFactory);
             return metadata.Find(name);
         }
         catch (SqliteException error) when (file.ExceptionFactory.IsAccessFailure(error))
@@ -149,7 +149,7 @@ internal static class SqliteStoreFactory
         }
     }
 
-    private static SqliteConnection OpenWriter(SqliteFile file, FolderLock folderLock)
+    private static StoreConnection OpenWriter(SqliteFile file, FolderLock folderLock)
     {
         try
         {

@@ -1,5 +1,4 @@
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -7,14 +6,14 @@ namespace DaprDynamo.Storage.Database;
 /// Persists the record and hint counts in the same transactions as the data, so that opening a store needs no table scan. A commit that
 /// changes no count writes nothing here. Not thread-safe.
 /// </summary>
-internal sealed class CountTable(SqliteConnection connection) : IDisposable
+internal sealed class CountTable(StoreConnection connection)
 {
-    private readonly SqliteStatement _updateCounter = new(connection, "UPDATE facts SET value = ?2 WHERE name = ?1");
+    private readonly SqliteStatement _updateCounter = connection.Prepare("UPDATE facts SET value = ?2 WHERE name = ?1");
 
-    private readonly SqliteStatement _putHintCount = new(
-        connection, "INSERT INTO hint_owners (owner, hints) VALUES (?1, ?2) ON CONFLICT (owner) DO UPDATE SET hints = excluded.hints");
+    private readonly SqliteStatement _putHintCount = connection.Prepare(
+        "INSERT INTO hint_owners (owner, hints) VALUES (?1, ?2) ON CONFLICT (owner) DO UPDATE SET hints = excluded.hints");
 
-    private readonly SqliteStatement _removeHintCount = new(connection, "DELETE FROM hint_owners WHERE owner = ?1");
+    private readonly SqliteStatement _removeHintCount = connection.Prepare("DELETE FROM hint_owners WHERE owner = ?1");
 
     /// <summary>Writes the record counts that have changed.</summary>
     public void Put(RecordCounts before, RecordCounts after)
@@ -45,13 +44,6 @@ internal sealed class CountTable(SqliteConnection connection) : IDisposable
         {
             _removeHintCount.Run(ownerId);
         }
-    }
-
-    public void Dispose()
-    {
-        _updateCounter.Dispose();
-        _putHintCount.Dispose();
-        _removeHintCount.Dispose();
     }
 
     private void UpdateCounterIfChanged(string name, long before, long after)

@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -9,7 +8,7 @@ namespace DaprDynamo.Storage.Database;
 /// Accesses the index of <see cref="DueKey"/>s through one connection. Not thread-safe. It has one queue for each partition and kind. A
 /// flush writes one partition at a time, so with a single order by time, each of its transactions would touch every recent page.
 /// </summary>
-internal sealed class DueKeyTable(SqliteConnection connection, PartitionSpace space) : IDisposable
+internal sealed class DueKeyTable(StoreConnection connection, PartitionSpace space)
 {
     public const string Name = "due_keys";
 
@@ -26,14 +25,14 @@ internal sealed class DueKeyTable(SqliteConnection connection, PartitionSpace sp
 
     private static readonly byte[] Flag = [1];
 
-    private readonly SqliteStatement _put = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5)");
-    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM {Name} WHERE queue = ?1 AND at_ms = ?2 AND key = ?3");
+    private readonly SqliteStatement _put = connection.Prepare($"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5)");
+    private readonly SqliteStatement _remove = connection.Prepare($"DELETE FROM {Name} WHERE queue = ?1 AND at_ms = ?2 AND key = ?3");
 
     private readonly SqliteStatement _selectAfter =
-        new(connection, $"{SelectSql} WHERE (queue, at_ms, key) > (?1, ?2, ?3) ORDER BY queue, at_ms, key");
+        connection.Prepare($"{SelectSql} WHERE (queue, at_ms, key) > (?1, ?2, ?3) ORDER BY queue, at_ms, key");
 
     private readonly SqliteStatement _selectPrevious =
-        new(connection, $"{SelectSql} WHERE (queue, at_ms, key) <= (?1, ?2, ?3) ORDER BY queue DESC, at_ms DESC, key DESC LIMIT 1");
+        connection.Prepare($"{SelectSql} WHERE (queue, at_ms, key) <= (?1, ?2, ?3) ORDER BY queue DESC, at_ms DESC, key DESC LIMIT 1");
 
     /// <summary>Enumerates a queue lazily, from the start of the query to the end of the queue.</summary>
     public IEnumerable<DueKey> EnumerateFrom(DueQuery query)
@@ -55,14 +54,6 @@ internal sealed class DueKeyTable(SqliteConnection connection, PartitionSpace sp
     }
 
     public void Remove(Key key, DueTime time) => _remove.Run(QueueOf(space.PartitionOf(key), time.Kind), time.AtMs, key.Utf8);
-
-    public void Dispose()
-    {
-        _put.Dispose();
-        _remove.Dispose();
-        _selectAfter.Dispose();
-        _selectPrevious.Dispose();
-    }
 
     private static long QueueOf(int partition, DueKind kind) => ((long)partition * QueuesPerPartition) + (int)kind;
 }

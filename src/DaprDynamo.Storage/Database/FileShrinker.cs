@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>Returns unused space of the database and of SQLite's write-ahead log to the file system. Not thread-safe.</summary>
-internal sealed class FileShrinker(SqliteConnection connection, SqliteFile file, ILogger logger) : IDisposable
+internal sealed class FileShrinker(StoreConnection connection, SqliteFile file, ILogger logger) : IDisposable
 {
     private readonly IncrementalVacuum _vacuum = new(connection, file);
     private bool _isVacuumInProgress;
@@ -39,11 +39,7 @@ internal sealed class FileShrinker(SqliteConnection connection, SqliteFile file,
     }
 
     /// <summary>Truncates the log a last time. If that fails, no data is lost, because SQLite recovers from it at the next start.</summary>
-    public void Dispose()
-    {
-        TruncateWal();
-        _vacuum.Dispose();
-    }
+    public void Dispose() => TruncateWal();
 
     private void TruncateWal()
     {

@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage.Database;
 /// Stops the database from growing into the last free space of its disk. Deleting and shrinking need free space too, for SQLite's
 /// write-ahead log, so a database that had filled its disk completely could never recover. Not thread-safe.
 /// </summary>
-internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file) : IDisposable
+internal sealed class GrowthLimit(StoreConnection connection, SqliteFile file)
 {
     // With more free space than this, no single transaction can reach the reserve.
     private const long AmpleFreeSizeBytes = 1L << 30;
@@ -18,7 +18,7 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file) 
     // A file system can reject an allocation while it still reports a little free space.
     private const int MinFreePages = 64;
 
-    private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
+    private readonly SqliteStatement _pageCount = connection.Prepare("PRAGMA page_count");
     private readonly long _pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
     private long _maxSizeBytes = file.MaxSizeBytes;
     private bool _hasAmpleSpace;
@@ -95,8 +95,6 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file) 
         var maxPages = Math.Clamp(maxSizeBytes / pageSizeBytes, 1, uint.MaxValue - 1);
         SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {maxPages}"));
     }
-
-    public void Dispose() => _pageCount.Dispose();
 
     /// <summary>SQLite's log counts as free space, because a write that needs that space truncates the log and runs again.</summary>
     private static long MaxSizeBytesOf(SqliteFile file, long freeBytes, long reserveBytes) =>

@@ -2,32 +2,31 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>Accesses the table of hints, the records held for other members, through one connection. Not thread-safe.</summary>
-internal sealed class HintTable(SqliteConnection connection, StoreExceptionFactory exceptions) : IDisposable
+internal sealed class HintTable(StoreConnection connection, StoreExceptionFactory exceptions)
 {
     private static readonly string SelectSql =
         $"SELECT sequence, key, epoch, changed_at_ms, seal, {LargeValueTable.ValueSql("hints", "owner", "versions")} FROM hints";
 
-    private readonly LargeValueTable _largeValues = new(connection, "hints", "owner");
-    private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE owner = ?1 AND key = ?2");
+    private readonly LargeValueTable _largeValues = connection.Own(new LargeValueTable(connection, "hints", "owner"));
+    private readonly SqliteStatement _find = connection.Prepare($"{SelectSql} WHERE owner = ?1 AND key = ?2");
 
-    private readonly SqliteStatement _selectSequence = new(connection, "SELECT sequence FROM hints WHERE owner = ?1 AND key = ?2");
+    private readonly SqliteStatement _selectSequence = connection.Prepare("SELECT sequence FROM hints WHERE owner = ?1 AND key = ?2");
 
     private readonly SqliteStatement _selectPage =
-        new(connection, $"{SelectSql} WHERE owner = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3");
+        connection.Prepare($"{SelectSql} WHERE owner = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3");
 
     // Inserts a new hint. It is deliberately not an upsert, so that a duplicate sequence number fails instead of overwriting another hint.
-    private readonly SqliteStatement _add = new(
-        connection, "INSERT INTO hints (owner, sequence, key, epoch, changed_at_ms, seal, versions) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
+    private readonly SqliteStatement _add = connection.Prepare(
+        "INSERT INTO hints (owner, sequence, key, epoch, changed_at_ms, seal, versions) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
 
-    private readonly SqliteStatement _replace = new(
-        connection, "UPDATE hints SET epoch = ?4, changed_at_ms = ?5, seal = ?6, versions = ?7 WHERE owner = ?1 AND sequence = ?2");
+    private readonly SqliteStatement _replace = connection.Prepare(
+        "UPDATE hints SET epoch = ?4, changed_at_ms = ?5, seal = ?6, versions = ?7 WHERE owner = ?1 AND sequence = ?2");
 
-    private readonly SqliteStatement _remove = new(connection, "DELETE FROM hints WHERE owner = ?1 AND key = ?2");
+    private readonly SqliteStatement _remove = connection.Prepare("DELETE FROM hints WHERE owner = ?1 AND key = ?2");
 
     public Hint? Find(string ownerId, Key key)
     {
@@ -63,17 +62,6 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     {
         _largeValues.Remove(ownerId, key.Utf8);
         _remove.Run(ownerId, key.Utf8);
-    }
-
-    public void Dispose()
-    {
-        _find.Dispose();
-        _selectSequence.Dispose();
-        _selectPage.Dispose();
-        _add.Dispose();
-        _replace.Dispose();
-        _remove.Dispose();
-        _largeValues.Dispose();
     }
 
     private IEnumerable<Hint> Scan(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)

@@ -13,14 +13,12 @@ namespace DaprDynamo.Storage.Database;
 /// <param name="growthLimit">Keeps values out of the disk space that is reserved for deletes.</param>
 /// <param name="trackWrittenBytes">Called after each write, with its size in bytes.</param>
 internal sealed class HintWriter(
-    SqliteConnection connection, StoreExceptionFactory exceptions, GrowthLimit growthLimit, Action<int> trackWrittenBytes) : IDisposable
+    StoreConnection connection, StoreExceptionFactory exceptions, GrowthLimit growthLimit, Action<int> trackWrittenBytes)
 {
     private readonly HintTable _table = new(connection, exceptions);
 
     /// <summary>The counts, including uncommitted changes. The session resets them when it begins a transaction.</summary>
     public required HintCounts Counts { get; set; }
-
-    public void Dispose() => _table.Dispose();
 
     /// <summary>Adds, replaces or removes the hint that is stored for a member and a key.</summary>
     /// <returns>The hint's record after the change; null if there is none.</returns>

@@ -7,7 +7,7 @@ namespace DaprDynamo.Storage.Database;
 /// Shrinks the database file by returning free pages to the file system. Some free pages are retained for new records, because a file that
 /// constantly grows and shrinks wears out the disk. Not thread-safe.
 /// </summary>
-internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile file) : IDisposable
+internal sealed class IncrementalVacuum(StoreConnection connection, SqliteFile file)
 {
     /// <summary>
     /// The fraction of the database file's pages that may be free without triggering a vacuum. The file is shrunk only while its free pages
@@ -34,8 +34,8 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     private const long FreePagesPerListPage = 1000;
     private const long MaxCachedListPages = 4096;
 
-    private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
-    private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
+    private readonly SqliteStatement _freePageCount = connection.Prepare("PRAGMA freelist_count");
+    private readonly SqliteStatement _pageCount = connection.Prepare("PRAGMA page_count");
     private readonly long _pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
 
     /// <summary>Whether the disk is so full that all released space should be returned to the file system immediately.</summary>
@@ -90,12 +90,6 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
         {
             SqliteFile.Run(connection, "PRAGMA auto_vacuum = INCREMENTAL; VACUUM;");
         }
-    }
-
-    public void Dispose()
-    {
-        _freePageCount.Dispose();
-        _pageCount.Dispose();
     }
 
     private void Release(long maxPages, Func<bool> isTimeUp)

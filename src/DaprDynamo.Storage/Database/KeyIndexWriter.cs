@@ -10,13 +10,13 @@ namespace DaprDynamo.Storage.Database;
 /// <param name="connection">The write connection.</param>
 /// <param name="records">The records table of the same connection.</param>
 /// <param name="health">Receives the corruption that this class finds.</param>
-internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable records, KeyIndexHealth health) : IDisposable
+internal sealed class KeyIndexWriter(StoreConnection connection, RecordTable records, KeyIndexHealth health)
 {
     private readonly LiveKeyTable _table = new(connection);
-    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM {LiveKeyTable.Name} WHERE key = ?1");
+    private readonly SqliteStatement _remove = connection.Prepare($"DELETE FROM {LiveKeyTable.Name} WHERE key = ?1");
 
     private readonly SqliteStatement _put =
-        new(connection, $"INSERT OR REPLACE INTO {LiveKeyTable.Name} (seal, {ListedKeyRow.ColumnsSql}) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
+        connection.Prepare($"INSERT OR REPLACE INTO {LiveKeyTable.Name} (seal, {ListedKeyRow.ColumnsSql}) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
 
     /// <summary>Adds or updates a key that has a value, and removes a key that has none.</summary>
     public void Set(ListedKey listed)
@@ -38,6 +38,9 @@ internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable re
             throw;
         }
     }
+
+    /// <exception cref="InvalidDataException">The index is corrupt.</exception>
+    public bool Contains(Key key) => _table.Enumerate(new() { Start = key }).FirstOrDefault().Key == key;
 
     /// <summary>
     /// Reports the index as corrupt if its entry for a key differs from the key's record. The index must be complete, and no memtable may
@@ -82,12 +85,5 @@ internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable re
 
         SqliteFile.Run(connection, SqliteSchema.CreateKeyIndexSql + SqliteSchema.CreateSummaryTablesSql);
         health.OnReplaced();
-    }
-
-    public void Dispose()
-    {
-        _table.Dispose();
-        _remove.Dispose();
-        _put.Dispose();
     }
 }

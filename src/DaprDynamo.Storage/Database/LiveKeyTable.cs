@@ -13,17 +13,17 @@ namespace DaprDynamo.Storage.Database;
 /// keys of a bulk load are added only after its end; see <see cref="RebuildPosition.DefersIndexingOf"/>.
 /// </para>
 /// </summary>
-internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
+internal sealed class LiveKeyTable(StoreConnection connection)
 {
     /// <summary>The name of the table.</summary>
     public const string Name = "live_keys";
 
     private const string SelectSql = $"SELECT seal, {ListedKeyRow.ColumnsSql} FROM {Name}";
 
-    private readonly SqliteStatement _selectUp = new(connection, $"{SelectSql} WHERE key >= ?1 ORDER BY key");
-    private readonly SqliteStatement _selectDown = new(connection, $"{SelectSql} WHERE key <= ?1 ORDER BY key DESC");
-    private readonly SqliteStatement _selectBelow = new(connection, $"{SelectSql} WHERE key < ?1 ORDER BY key DESC LIMIT 1");
-    private readonly SqliteStatement _selectAbove = new(connection, $"{SelectSql} WHERE key > ?1 ORDER BY key LIMIT 1");
+    private readonly SqliteStatement _selectUp = connection.Prepare($"{SelectSql} WHERE key >= ?1 ORDER BY key");
+    private readonly SqliteStatement _selectDown = connection.Prepare($"{SelectSql} WHERE key <= ?1 ORDER BY key DESC");
+    private readonly SqliteStatement _selectBelow = connection.Prepare($"{SelectSql} WHERE key < ?1 ORDER BY key DESC LIMIT 1");
+    private readonly SqliteStatement _selectAbove = connection.Prepare($"{SelectSql} WHERE key > ?1 ORDER BY key LIMIT 1");
 
     /// <summary>Enumerates the index lazily, from <see cref="ScanRange.FindFirstKey"/> on. The caller stops at the range's end.</summary>
     /// <exception cref="InvalidDataException">A row is corrupt or out of order.</exception>
@@ -63,14 +63,6 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
 
         VerifyRowBefore(key, isReversed: false);
         return new(key, SiblingCount: 0, SizeBytes: 0, ChangedAtMs: 0);
-    }
-
-    public void Dispose()
-    {
-        _selectUp.Dispose();
-        _selectDown.Dispose();
-        _selectBelow.Dispose();
-        _selectAbove.Dispose();
     }
 
     private static ListedKey Read(SqliteRows row)

@@ -1,15 +1,13 @@
 using DaprDynamo.Cluster.Records;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>Accesses the table of the node's own metadata through one connection. Not thread-safe.</summary>
-internal sealed class MetadataTable(SqliteConnection connection, StoreExceptionFactory exceptions) : IDisposable
+internal sealed class MetadataTable(StoreConnection connection, StoreExceptionFactory exceptions)
 {
-    private readonly SqliteStatement _find = new(connection, "SELECT seal, value FROM metadata WHERE name = ?1");
+    private readonly SqliteStatement _find = connection.Prepare("SELECT seal, value FROM metadata WHERE name = ?1");
 
-    private readonly SqliteStatement _put = new(
-        connection,
+    private readonly SqliteStatement _put = connection.Prepare(
         """
         INSERT INTO metadata (name, seal, value) VALUES (?1, ?2, ?3)
         ON CONFLICT (name) DO UPDATE SET seal = excluded.seal, value = excluded.value
@@ -32,10 +30,4 @@ internal sealed class MetadataTable(SqliteConnection connection, StoreExceptionF
     }
 
     public void Put(string name, byte[] value) => _put.Run(name, RowChecksum.OfMetadata(name, value), value);
-
-    public void Dispose()
-    {
-        _find.Dispose();
-        _put.Dispose();
-    }
 }

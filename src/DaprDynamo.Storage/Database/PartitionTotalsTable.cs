@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -9,7 +8,7 @@ namespace DaprDynamo.Storage.Database;
 /// Accesses each partition's hash tree and number of reapable records, which are the totals of its rows in <see cref="SummaryTable"/>,
 /// through one connection. A partition that has never had a record has no row. Not thread-safe.
 /// </summary>
-internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDisposable
+internal sealed class PartitionTotalsTable(StoreConnection connection)
 {
     public const string Name = "partition_totals";
 
@@ -18,10 +17,10 @@ internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDispo
             partition INTEGER NOT NULL PRIMARY KEY, reapable INTEGER NOT NULL, leaves BLOB NOT NULL, seal INTEGER NOT NULL) STRICT;
         """;
 
-    private readonly SqliteStatement _put = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4)");
+    private readonly SqliteStatement _put = connection.Prepare($"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4)");
 
     private readonly SqliteStatement _find =
-        new(connection, $"SELECT partition, x'', reapable, leaves, seal FROM {Name} WHERE partition = ?1");
+        connection.Prepare($"SELECT partition, x'', reapable, leaves, seal FROM {Name} WHERE partition = ?1");
 
     /// <exception cref="InvalidDataException">The row is corrupt.</exception>
     public PartitionTotals? Find(int partition)
@@ -39,11 +38,5 @@ internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDispo
         var summary = totals.Summary;
         var leaves = MemoryMarshal.AsBytes(summary.Tree.Leaves.AsSpan()).ToArray();
         _put.Run(partition, summary.ReapableCount, leaves, RowChecksum.OfIndexRow(partition, key: [], summary.ReapableCount, leaves));
-    }
-
-    public void Dispose()
-    {
-        _put.Dispose();
-        _find.Dispose();
     }
 }

@@ -14,7 +14,7 @@ namespace DaprDynamo.Storage.Database;
 /// <see cref="RowRepair"/>.
 /// </para>
 /// </summary>
-internal sealed class PartitionedRows : IDisposable
+internal sealed class PartitionedRows
 {
     private const string ScanSql = "WHERE partition = ?1 AND key > ?2 ORDER BY key";
 
@@ -33,7 +33,7 @@ internal sealed class PartitionedRows : IDisposable
     private readonly SqliteStatement _find;
     private readonly SqliteStatement _remove;
 
-    private PartitionedRows(SqliteConnection connection, PartitionSpace space, bool hasRecords)
+    private PartitionedRows(StoreConnection connection, PartitionSpace space, bool hasRecords)
     {
         _connection = connection;
         _space = space;
@@ -42,17 +42,17 @@ internal sealed class PartitionedRows : IDisposable
         var value = hasRecords ? "versions" : "register";
         var selectWithValueSql = SelectSql(LargeValueTable.ValueSql(_table, "partition", value));
         _selectSql = SelectSql(value);
-        LargeValues = new(connection, _table, "partition");
+        LargeValues = connection.Own(new LargeValueTable(connection, _table, "partition"));
         _snapshot = new(connection);
-        _selectNext = new(connection, $"{_selectSql} WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key LIMIT 1");
-        _selectPrevious = new(connection, $"{_selectSql} WHERE (partition, key) < (?1, ?2) ORDER BY partition DESC, key DESC LIMIT 1");
-        _scanKeys = new(connection, $"{_selectSql} {ScanSql}");
-        _scanValues = new(connection, $"{selectWithValueSql} {ScanSql}");
+        _selectNext = connection.Prepare($"{_selectSql} WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key LIMIT 1");
+        _selectPrevious = connection.Prepare($"{_selectSql} WHERE (partition, key) < (?1, ?2) ORDER BY partition DESC, key DESC LIMIT 1");
+        _scanKeys = connection.Prepare($"{_selectSql} {ScanSql}");
+        _scanValues = connection.Prepare($"{selectWithValueSql} {ScanSql}");
 
         // Compare the key again, because a misled search can stop at another row.
         const string ExactKeySql = "WHERE partition = ?1 AND key = ?2 AND hex(key) = hex(?2)";
-        _find = new(connection, $"{selectWithValueSql} {ExactKeySql}");
-        _remove = new(connection, $"DELETE FROM {_table} {ExactKeySql}");
+        _find = connection.Prepare($"{selectWithValueSql} {ExactKeySql}");
+        _remove = connection.Prepare($"DELETE FROM {_table} {ExactKeySql}");
 
         // Both tables yield the columns of a RawRow. The last one is 1 if the row has a large value.
         string SelectSql(string valueSql) => $"""
@@ -65,9 +65,9 @@ internal sealed class PartitionedRows : IDisposable
 
     public LargeValueTable LargeValues { get; }
 
-    public static PartitionedRows OfRecords(SqliteConnection connection, PartitionSpace space) => new(connection, space, hasRecords: true);
+    public static PartitionedRows OfRecords(StoreConnection connection, PartitionSpace space) => new(connection, space, hasRecords: true);
 
-    public static PartitionedRows OfRegisters(SqliteConnection connection, PartitionSpace space) =>
+    public static PartitionedRows OfRegisters(StoreConnection connection, PartitionSpace space) =>
         new(connection, space, hasRecords: false);
 
     /// <summary>Searches for a key's row, which has its whole value. A miss is not proof of absence; see <see cref="IsAbsent"/>.</summary>
@@ -188,18 +188,6 @@ internal sealed class PartitionedRows : IDisposable
         }
         while (raw.sqlite3_changes(_connection.Handle) > 0);
         return extracted;
-    }
-
-    public void Dispose()
-    {
-        LargeValues.Dispose();
-        _snapshot.Dispose();
-        _selectNext.Dispose();
-        _selectPrevious.Dispose();
-        _scanKeys.Dispose();
-        _scanValues.Dispose();
-        _find.Dispose();
-        _remove.Dispose();
     }
 
     private void VerifyRowsAround(int partition, ReadOnlyMemory<byte> key)

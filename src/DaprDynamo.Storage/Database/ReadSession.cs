@@ -1,10 +1,9 @@
 using DaprDynamo.Core.Ring;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>A read-only connection and its prepared statements. Not thread-safe.</summary>
-internal sealed class ReadSession(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
+internal sealed class ReadSession(StoreConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
 {
     public SnapshotHolder Snapshot { get; } = new(connection);
 
@@ -36,21 +35,5 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
     public List<string> ListIndexTablesWithCorruptPages() =>
         IntegrityCheck.ListIndexTables(connection).FindAll(table => IntegrityCheck.FindFault(connection, table) is not null);
 
-    public void Dispose()
-    {
-        Snapshot.Dispose();
-        Summaries.Dispose();
-        DueKeys.Dispose();
-        Totals.Dispose();
-        Records.Dispose();
-        LiveKeys.Dispose();
-        ValueIndexes.Dispose();
-        Terms.Dispose();
-        RecordKeys.Dispose();
-        Registers.Dispose();
-        Receipts.Dispose();
-        Hints.Dispose();
-        Metadata.Dispose();
-        connection.Dispose();
-    }
+    public void Dispose() => connection.Dispose();
 }

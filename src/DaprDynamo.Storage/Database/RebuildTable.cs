@@ -11,13 +11,13 @@ internal delegate Key? ValueMover(SqliteConnection connection, PartitionSpace sp
 /// can read and write the database after any step, and a step can safely be repeated. Not thread-safe.
 /// </summary>
 internal sealed class RebuildTable(
-    SqliteConnection connection, PartitionSpace space, KeyIndexWriter index, SummaryWriter summaries, KeyIndexHealth indexHealth)
-    : IDisposable
+    StoreConnection connection, PartitionSpace space, KeyIndexWriter index, SummaryWriter summaries, KeyIndexHealth indexHealth)
 {
     private const int IndexedKeysPerStep = 8192;
     private const string SelectSql = "SELECT stage, next_key, indexed_keys, is_repair FROM migration";
 
-    private readonly SqliteStatement _select = new(connection, SelectSql);
+    private readonly SqliteStatement _select = connection.Prepare(SelectSql);
+    private readonly RecordKeyMerger _recordKeys = new(connection, space);
 
     /// <summary>Reads the stored position; null if there is nothing to rebuild.</summary>
     public static RebuildPosition? ReadPosition(SqliteConnection connection)
@@ -65,8 +65,6 @@ internal sealed class RebuildTable(
         }
     }
 
-    public void Dispose() => _select.Dispose();
-
     private static RebuildPosition? ReadPosition(SqliteStatement select)
     {
         using var row = select.Read();
@@ -96,11 +94,10 @@ internal sealed class RebuildTable(
     // is harmless, because the flush writes its index entries after all its records, and thereby overwrites the outdated copy.
     private RebuildPosition? IndexKeys(RebuildPosition current)
     {
-        using var records = new RecordKeyMerger(connection, space);
         var batch = new RecordKeyBatch(new() { Start = current.NextKey }, space.Count, IndexedKeysPerStep);
         for (var partition = 0; partition < space.Count; partition++)
         {
-            records.AddPartitionTo(batch, partition);
+            _recordKeys.AddPartitionTo(batch, partition);
         }
 
         var live = batch.ToSortedList().FindAll(static listed => listed.SiblingCount > 0);

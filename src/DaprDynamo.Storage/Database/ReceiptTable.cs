@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
-using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
@@ -10,24 +9,23 @@ namespace DaprDynamo.Storage.Database;
 /// Accesses the table of receipts through one connection. Not thread-safe. Reads detect corrupt primary keys as
 /// <see cref="PartitionedRows"/> does, and then throw <see cref="CorruptKeyException"/>.
 /// </summary>
-internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
+internal sealed class ReceiptTable(StoreConnection connection)
 {
     private const string SelectSql = "SELECT position, request, stored_at_ms, seal, receipt FROM receipts";
     private const string AfterCursorSql = "(position, request) > (?1, ?2)";
 
     // Seeks by position only. SQLite would test a condition on both columns for each row, and so silently skip a corrupt one.
-    private readonly SqliteStatement _selectFrom = new(connection, $"{SelectSql} WHERE position >= ?1 ORDER BY position, request");
+    private readonly SqliteStatement _selectFrom = connection.Prepare($"{SelectSql} WHERE position >= ?1 ORDER BY position, request");
     private readonly SqliteStatement _selectNext =
-        new(connection, $"{SelectSql} WHERE {AfterCursorSql} ORDER BY position, request LIMIT 1");
+        connection.Prepare($"{SelectSql} WHERE {AfterCursorSql} ORDER BY position, request LIMIT 1");
     private readonly SqliteStatement _selectPrevious =
-        new(connection, $"{SelectSql} WHERE (position, request) <= (?1, ?2) ORDER BY position DESC, request DESC LIMIT 1");
-    private readonly SqliteStatement _put = new(connection, "INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
+        connection.Prepare($"{SelectSql} WHERE (position, request) <= (?1, ?2) ORDER BY position DESC, request DESC LIMIT 1");
+    private readonly SqliteStatement _put = connection.Prepare("INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
 
-    private readonly SqliteStatement _selectLastKeyOfPage = new(
-        connection, $"SELECT position, request FROM receipts WHERE {AfterCursorSql} ORDER BY position, request LIMIT 1 OFFSET ?3");
+    private readonly SqliteStatement _selectLastKeyOfPage = connection.Prepare(
+        $"SELECT position, request FROM receipts WHERE {AfterCursorSql} ORDER BY position, request LIMIT 1 OFFSET ?3");
 
-    private readonly SqliteStatement _deleteExpired = new(
-        connection,
+    private readonly SqliteStatement _deleteExpired = connection.Prepare(
         $"DELETE FROM receipts WHERE {AfterCursorSql} AND (position, request) <= (?3, ?4) AND stored_at_ms NOT BETWEEN ?5 AND ?6");
 
     /// <summary>Returns whether any receipt exists for the key whose hash is <paramref name="keyHash"/>.</summary>
@@ -126,16 +124,6 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         }
 
         SqliteFile.Run(connection, "DROP TABLE old_receipts");
-    }
-
-    public void Dispose()
-    {
-        _selectFrom.Dispose();
-        _selectNext.Dispose();
-        _selectPrevious.Dispose();
-        _put.Dispose();
-        _selectLastKeyOfPage.Dispose();
-        _deleteExpired.Dispose();
     }
 
     private static StoredReceipt Read(SqliteRows row) =>

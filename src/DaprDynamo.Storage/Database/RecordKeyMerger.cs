@@ -1,5 +1,4 @@
 using DaprDynamo.Core.Ring;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -7,7 +6,7 @@ namespace DaprDynamo.Storage.Database;
 /// Reads the keys of the records table in order, by merging its partitions. It builds and verifies the key index, and serves
 /// listings while that index is incomplete or corrupt. Not thread-safe.
 /// </summary>
-internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpace space) : IDisposable
+internal sealed class RecordKeyMerger(StoreConnection connection, PartitionSpace space)
 {
     private const string SelectSql = $"SELECT partition, {ListedKeyRow.ColumnsSql} FROM records";
     private const string KeysSql = "SELECT partition, key FROM records";
@@ -16,11 +15,11 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
 
     // The caller stops at the partition's end. The query omits "partition = ?1", because SQLite would test that condition by reading each
     // whole row, including a large value that an earlier release stored there.
-    private readonly SqliteStatement _selectUp = new(connection, $"{SelectSql} WHERE (partition, key) >= (?1, ?2) {Ascending}");
-    private readonly SqliteStatement _selectDown = new(connection, $"{SelectSql} WHERE (partition, key) <= (?1, ?2) {Descending}");
+    private readonly SqliteStatement _selectUp = connection.Prepare($"{SelectSql} WHERE (partition, key) >= (?1, ?2) {Ascending}");
+    private readonly SqliteStatement _selectDown = connection.Prepare($"{SelectSql} WHERE (partition, key) <= (?1, ?2) {Descending}");
 
-    private readonly SqliteStatement _selectBelow = new(connection, $"{KeysSql} WHERE (partition, key) < (?1, ?2) {Descending} LIMIT 1");
-    private readonly SqliteStatement _selectAbove = new(connection, $"{KeysSql} WHERE (partition, key) > (?1, ?2) {Ascending} LIMIT 1");
+    private readonly SqliteStatement _selectBelow = connection.Prepare($"{KeysSql} WHERE (partition, key) < (?1, ?2) {Descending} LIMIT 1");
+    private readonly SqliteStatement _selectAbove = connection.Prepare($"{KeysSql} WHERE (partition, key) > (?1, ?2) {Ascending} LIMIT 1");
 
     /// <summary>
     /// Adds the keys of several partitions to a batch. Each partition is a separate read, because a seek in an earlier release's layout
@@ -79,14 +78,6 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
                 return;
             }
         }
-    }
-
-    public void Dispose()
-    {
-        _selectUp.Dispose();
-        _selectDown.Dispose();
-        _selectBelow.Dispose();
-        _selectAbove.Dispose();
     }
 
     // A key that corruption has changed can make a seek skip intact rows. RowRepair would take their absence from the index for a delete.

@@ -2,18 +2,16 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>Accesses the table of the node's own records through one connection. Not thread-safe.</summary>
-internal sealed class RecordTable(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
+internal sealed class RecordTable(StoreConnection connection, PartitionSpace space, StoreExceptionFactory exceptions)
 {
     /// <summary>The number of siblings of an unreadable row that the store's record counts do not include.</summary>
     public const long UncountedSiblings = -1;
 
-    private readonly SqliteStatement _put = new(
-        connection,
+    private readonly SqliteStatement _put = connection.Prepare(
         """
         INSERT INTO records (partition, key, versions, epoch, changed_at_ms, seal, siblings, values_size_bytes, expires_at_ms)
         VALUES (?1, ?2, ?3, ?5, ?6, ?7, ?8, ?9, ?10)
@@ -25,12 +23,11 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         """);
 
     private readonly SqliteStatement _selectSiblingCount =
-        new(connection, "SELECT siblings FROM records WHERE partition = ?1 AND key = ?2");
+        connection.Prepare("SELECT siblings FROM records WHERE partition = ?1 AND key = ?2");
 
     // Compare the key again, because a misled search can stop at another row. The checksum does not cover the size column, so
     // the length of the stored bytes caps it. SQLite gets that length without reading them.
-    private readonly SqliteStatement _findUpTo = new(
-        connection,
+    private readonly SqliteStatement _findUpTo = connection.Prepare(
         $"""
         SELECT CASE WHEN values_size_bytes > ?3 THEN min(values_size_bytes, length(versions) + coalesce((
                 SELECT length(value) FROM large_records AS large WHERE large.partition = ?1 AND large.key = ?2), 0)) END,
@@ -159,14 +156,6 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     {
         using var row = _selectSiblingCount.Read(space.PartitionOf(key), key.Utf8);
         return row.Read() ? row.Integer(0) : null;
-    }
-
-    public void Dispose()
-    {
-        Rows.Dispose();
-        _put.Dispose();
-        _findUpTo.Dispose();
-        _selectSiblingCount.Dispose();
     }
 
     private SummarizedRow Summarize(Key key, SqliteRows row)

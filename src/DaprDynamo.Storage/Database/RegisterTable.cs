@@ -1,15 +1,13 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>Accesses the table of Paxos registers through one connection. Not thread-safe.</summary>
-internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace space) : IDisposable
+internal sealed class RegisterTable(StoreConnection connection, PartitionSpace space)
 {
-    private readonly SqliteStatement _put = new(
-        connection,
+    private readonly SqliteStatement _put = connection.Prepare(
         """
         INSERT INTO registers (partition, key, register, seal) VALUES (?1, ?2, ?3, ?5)
         ON CONFLICT (partition, key) DO UPDATE SET seal = excluded.seal, register = excluded.register
@@ -58,12 +56,6 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
 
     /// <summary>Writes a row that reads as corrupt.</summary>
     public void PutUnreadable(Key key) => _put.Run(space.PartitionOf(key), key.Utf8, ReadOnlyMemory<byte>.Empty, 1, RowChecksum.Unreadable);
-
-    public void Dispose()
-    {
-        Rows.Dispose();
-        _put.Dispose();
-    }
 
     private static StoredRegister Read(SqliteRows row)
     {

@@ -125,8 +125,7 @@ internal sealed class RowRepair(
     {
         try
         {
-            using var table = new LiveKeyTable(connection);
-            return _isIndexUsable ? table.Enumerate(new() { Start = key }).FirstOrDefault().Key == key : null;
+            return _isIndexUsable ? index.Contains(key) : null;
         }
         catch (InvalidDataException)
         {

@@ -1,14 +1,12 @@
-using Microsoft.Data.Sqlite;
-
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>
 /// Keeps a connection's read transaction open, which SQLite does while any statement is open. Holds that may be nested need separate
 /// holders, because a holder's next hold ends its previous one. Not thread-safe.
 /// </summary>
-internal sealed class SnapshotHolder(SqliteConnection connection) : IDisposable
+internal sealed class SnapshotHolder(StoreConnection connection)
 {
-    private readonly SqliteStatement _select = new(connection, "SELECT 1 FROM facts");
+    private readonly SqliteStatement _select = connection.Prepare("SELECT 1 FROM facts");
 
     /// <summary>Makes all reads of the connection see the same state of the database, until the result is disposed of.</summary>
     public SqliteRows Hold()
@@ -17,6 +15,4 @@ internal sealed class SnapshotHolder(SqliteConnection connection) : IDisposable
         rows.Read();
         return rows;
     }
-
-    public void Dispose() => _select.Dispose();
 }

@@ -94,7 +94,7 @@ internal sealed class SqliteFile
     /// <summary>Opens the single write connection. Its commits are durable when they return.</summary>
     /// <exception cref="SqliteException">SQLite cannot open the file.</exception>
     /// <exception cref="StoreMismatchException">The file system does not support SQLite's write-ahead log.</exception>
-    public SqliteConnection OpenWriter()
+    public StoreConnection OpenWriter()
     {
         var connection = Open(SqliteOpenMode.ReadWriteCreate);
         try
@@ -135,7 +135,7 @@ internal sealed class SqliteFile
 
     /// <summary>Opens a read-only connection.</summary>
     /// <exception cref="SqliteException">SQLite cannot open the file.</exception>
-    public SqliteConnection OpenReader() => Open(SqliteOpenMode.ReadOnly);
+    public StoreConnection OpenReader() => Open(SqliteOpenMode.ReadOnly);
 
     /// <summary>Checkpoints SQLite's write-ahead log into the database, and truncates the log.</summary>
     /// <returns>False if a long-running read prevented the checkpoint.</returns>
@@ -172,9 +172,9 @@ internal sealed class SqliteFile
         return file.Exists ? file.Length : 0;
     }
 
-    private SqliteConnection Open(SqliteOpenMode mode)
+    private StoreConnection Open(SqliteOpenMode mode)
     {
-        var connection = new SqliteConnection(new SqliteConnectionStringBuilder
+        var connection = new StoreConnection(new SqliteConnectionStringBuilder
         {
             DataSource = _path,
             Mode = mode,

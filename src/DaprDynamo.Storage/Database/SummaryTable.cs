@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -12,7 +11,7 @@ namespace DaprDynamo.Storage.Database;
 /// Accesses the <see cref="RecordSummary"/> of each record through one connection. The rows are ordered by the leaf of the hash tree, so
 /// that anti-entropy reads only the leaves that differ. Not thread-safe.
 /// </summary>
-internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace space) : IDisposable
+internal sealed class SummaryTable(StoreConnection connection, PartitionSpace space)
 {
     public const string Name = "summaries";
 
@@ -24,18 +23,18 @@ internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace s
 
     private const int DueTimeSizeBytes = 2 + sizeof(long);
 
-    private readonly SqliteStatement _find = new(connection, $"SELECT * FROM {Name} WHERE leaf = ?1 AND key = ?2");
-    private readonly SqliteStatement _put = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5)");
-    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM {Name} WHERE leaf = ?1 AND key = ?2");
+    private readonly SqliteStatement _find = connection.Prepare($"SELECT * FROM {Name} WHERE leaf = ?1 AND key = ?2");
+    private readonly SqliteStatement _put = connection.Prepare($"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5)");
+    private readonly SqliteStatement _remove = connection.Prepare($"DELETE FROM {Name} WHERE leaf = ?1 AND key = ?2");
 
     private readonly SqliteStatement _selectPrevious =
-        new(connection, $"SELECT * FROM {Name} WHERE (leaf, key) <= (?1, ?2) ORDER BY leaf DESC, key DESC LIMIT 1");
+        connection.Prepare($"SELECT * FROM {Name} WHERE (leaf, key) <= (?1, ?2) ORDER BY leaf DESC, key DESC LIMIT 1");
 
     // One statement for each leaf of a tree, so that their scans can be merged.
     private readonly SqliteStatement[] _selectAfter =
     [
         .. Enumerable.Range(0, HashTree.LeafCount)
-            .Select(_ => new SqliteStatement(connection, $"SELECT * FROM {Name} WHERE (leaf, key) > (?1, ?2) ORDER BY leaf, key")),
+            .Select(_ => connection.Prepare($"SELECT * FROM {Name} WHERE (leaf, key) > (?1, ?2) ORDER BY leaf, key")),
     ];
 
     public RecordSummary Find(Key key)
@@ -100,15 +99,6 @@ internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace s
         var digest = unchecked((long)summary.Digest);
         var dueTimes = Encode(summary.DueTimes);
         _put.Run(leaf, key.Utf8, digest, dueTimes, RowChecksum.OfIndexRow(leaf, key.Utf8.Span, digest, dueTimes));
-    }
-
-    public void Dispose()
-    {
-        _find.Dispose();
-        _put.Dispose();
-        _remove.Dispose();
-        _selectPrevious.Dispose();
-        Array.ForEach(_selectAfter, static select => select.Dispose());
     }
 
     private static byte[] Encode(ImmutableArray<DueTime> times)

@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -12,7 +11,7 @@ namespace DaprDynamo.Storage.Database;
 /// is corrupt or has not been indexed yet. Not thread-safe.
 /// </summary>
 internal sealed class SummaryWriter(
-    SqliteConnection connection, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexHealth health) : IDisposable
+    StoreConnection connection, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexHealth health)
 {
     private const int MaxKeysPerBuildStep = 4096;
 
@@ -65,13 +64,6 @@ internal sealed class SummaryWriter(
             }
         });
         return page.Count < MaxKeysPerBuildStep ? null : page[^1].Key;
-    }
-
-    public void Dispose()
-    {
-        _summaries.Dispose();
-        _dueKeys.Dispose();
-        _totals.Dispose();
     }
 
     private IEnumerable<T> ScanAfter<T>(Key? after, Func<int, Key?, IEnumerable<T>> scanPartition)

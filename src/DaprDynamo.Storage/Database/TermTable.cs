@@ -1,5 +1,4 @@
 using DaprDynamo.Core.Ring;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -8,7 +7,7 @@ namespace DaprDynamo.Storage.Database;
 /// that a write finds a key's old terms without its old record, which may be corrupt or already replaced. Any corruption throws
 /// <see cref="InvalidDataException"/>. Not thread-safe.
 /// </summary>
-internal sealed class TermTable(SqliteConnection connection) : IDisposable
+internal sealed class TermTable(StoreConnection connection)
 {
     public const string Name = "value_terms";
 
@@ -24,14 +23,13 @@ internal sealed class TermTable(SqliteConnection connection) : IDisposable
     private const string DownSql = "ORDER BY index_id DESC, term DESC, key DESC";
 
     // The queries have no upper bound, so that a row with a corrupt term fails its checksum instead of ending the scan.
-    private readonly SqliteStatement _selectUp = new(connection, $"{SelectSql} WHERE (index_id, term, key) >= (?1, ?2, ?3) {UpSql}");
-    private readonly SqliteStatement _selectDown = new(connection, $"{SelectSql} WHERE (index_id, term, key) <= (?1, ?2, ?3) {DownSql}");
-    private readonly SqliteStatement _selectByKey = new(connection, $"{SelectSql} WHERE index_id = ?1 AND key = ?2");
-    private readonly SqliteStatement _insert = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4)");
-    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM {Name} WHERE index_id = ?1 AND key = ?2 AND term = ?3");
+    private readonly SqliteStatement _selectUp = connection.Prepare($"{SelectSql} WHERE (index_id, term, key) >= (?1, ?2, ?3) {UpSql}");
+    private readonly SqliteStatement _selectDown = connection.Prepare($"{SelectSql} WHERE (index_id, term, key) <= (?1, ?2, ?3) {DownSql}");
+    private readonly SqliteStatement _selectByKey = connection.Prepare($"{SelectSql} WHERE index_id = ?1 AND key = ?2");
+    private readonly SqliteStatement _insert = connection.Prepare($"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4)");
+    private readonly SqliteStatement _remove = connection.Prepare($"DELETE FROM {Name} WHERE index_id = ?1 AND key = ?2 AND term = ?3");
 
-    private readonly SqliteStatement _removeFirst = new(
-        connection,
+    private readonly SqliteStatement _removeFirst = connection.Prepare(
         $"""
         DELETE FROM {Name} WHERE (index_id, key, term) IN (
             SELECT index_id, key, term FROM {Name} WHERE index_id = ?1 ORDER BY key LIMIT ?2)
@@ -97,16 +95,6 @@ internal sealed class TermTable(SqliteConnection connection) : IDisposable
         // SQLite makes all changes before it returns the first row.
         using var removed = _removeFirst.Read(indexId, limit);
         return removed.Read();
-    }
-
-    public void Dispose()
-    {
-        _selectUp.Dispose();
-        _selectDown.Dispose();
-        _selectByKey.Dispose();
-        _insert.Dispose();
-        _remove.Dispose();
-        _removeFirst.Dispose();
     }
 
     private List<long> ReadTerms(long indexId, Key key)

@@ -1,7 +1,6 @@
 using System.Text;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -28,7 +27,7 @@ internal sealed record StoredIndex(long Id, IndexDefinition Definition, IndexSta
 /// Accesses the list of the database's indexes of values through one connection. Every user reads it in its own transaction, so it always
 /// describes the <see cref="TermTable"/> that the transaction sees. Not thread-safe.
 /// </summary>
-internal sealed class ValueIndexTable(SqliteConnection connection) : IDisposable
+internal sealed class ValueIndexTable(StoreConnection connection)
 {
     public const string Name = "value_indexes";
 
@@ -40,10 +39,10 @@ internal sealed class ValueIndexTable(SqliteConnection connection) : IDisposable
         {TermTable.CreateSql}
         """;
 
-    private readonly SqliteStatement _exists = new(connection, $"SELECT count(*) FROM sqlite_schema WHERE name = '{Name}'");
-    private readonly SqliteStatement _select = new(connection, $"SELECT id, prefix, state, path, seal, built_up_to FROM {Name}");
-    private readonly SqliteStatement _put = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
-    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM {Name} WHERE id = ?1");
+    private readonly SqliteStatement _exists = connection.Prepare($"SELECT count(*) FROM sqlite_schema WHERE name = '{Name}'");
+    private readonly SqliteStatement _select = connection.Prepare($"SELECT id, prefix, state, path, seal, built_up_to FROM {Name}");
+    private readonly SqliteStatement _put = connection.Prepare($"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
+    private readonly SqliteStatement _remove = connection.Prepare($"DELETE FROM {Name} WHERE id = ?1");
 
     /// <exception cref="InvalidDataException">A row is corrupt.</exception>
     public List<StoredIndex> ReadAll()
@@ -84,14 +83,6 @@ internal sealed class ValueIndexTable(SqliteConnection connection) : IDisposable
     }
 
     public void Remove(StoredIndex index) => _remove.Run(index.Id);
-
-    public void Dispose()
-    {
-        _exists.Dispose();
-        _select.Dispose();
-        _put.Dispose();
-        _remove.Dispose();
-    }
 
     private static Key? ReadKey(SqliteRows row, int column) => Key.TryFromUtf8(row.BorrowBytes(column), out var key) ? key : null;
 

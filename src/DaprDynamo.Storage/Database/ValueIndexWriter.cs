@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Filtering;
 using DaprDynamo.Core.Ring;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -14,7 +13,7 @@ namespace DaprDynamo.Storage.Database;
 /// Writes maintain an index from the transaction that adds it, and the build covers the keys that were there before. A build step may read
 /// a record that a flush is about to replace. That is harmless, because the flush writes its terms after all its records.
 /// </remarks>
-internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable records, KeyIndexHealth health) : IDisposable
+internal sealed class ValueIndexWriter(StoreConnection connection, RecordTable records, KeyIndexHealth health)
 {
     private const int MaxKeysPerStep = 1024;
     private const int MaxStepSizeBytes = 2 * 1024 * 1024;
@@ -53,13 +52,6 @@ internal sealed class ValueIndexWriter(SqliteConnection connection, RecordTable 
         }
 
         return new([.. StoredIndex.SelectComplete(stored).Select(static index => index.Definition)], hasChanged);
-    }
-
-    public void Dispose()
-    {
-        _indexes.Dispose();
-        _terms.Dispose();
-        _liveKeys.Dispose();
     }
 
     private bool TryRemove(List<StoredIndex> stored, ImmutableArray<IndexDefinition> wanted)

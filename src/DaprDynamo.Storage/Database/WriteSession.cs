@@ -39,7 +39,7 @@ internal sealed class WriteSession : IWriteSession
     private HintCounts _committedHintCounts;
 
     public WriteSession(
-        SqliteConnection connection, PartitionSpace space, SqliteFile file, RecordCounts records, HintCounts hints, ILogger logger)
+        StoreConnection connection, PartitionSpace space, SqliteFile file, RecordCounts records, HintCounts hints, ILogger logger)
     {
         _connection = connection;
         _space = space;
@@ -58,9 +58,9 @@ internal sealed class WriteSession : IWriteSession
         _metadata = new(connection, file.ExceptionFactory);
         _countTable = new(connection);
         // Begin transactions as DEFERRED, so that a transaction that only reads takes no write lock.
-        _begin = new(connection, "BEGIN DEFERRED");
-        _commit = new(connection, "COMMIT");
-        _rollback = new(connection, "ROLLBACK");
+        _begin = connection.Prepare("BEGIN DEFERRED");
+        _commit = connection.Prepare("COMMIT");
+        _rollback = connection.Prepare("ROLLBACK");
         _shrinker = new(connection, file, logger);
     }
 
@@ -342,20 +342,6 @@ internal sealed class WriteSession : IWriteSession
     public void Dispose()
     {
         _shrinker.Dispose();
-        _growthLimit.Dispose();
-        _records.Dispose();
-        KeyIndex.Dispose();
-        _rebuild.Dispose();
-        _registers.Dispose();
-        _summaries.Dispose();
-        _valueIndexes.Dispose();
-        _receipts.Dispose();
-        _hints.Dispose();
-        _metadata.Dispose();
-        _countTable.Dispose();
-        _begin.Dispose();
-        _commit.Dispose();
-        _rollback.Dispose();
         _connection.Dispose();
     }
 
