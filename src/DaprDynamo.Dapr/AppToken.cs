@@ -20,7 +20,6 @@ public static class AppToken
     /// </summary>
     public static AuthenticationBuilder AddAppToken(this AuthenticationBuilder authentication)
     {
-        ArgumentNullException.ThrowIfNull(authentication);
         authentication.Services.AddOptions<DaprAuthenticationOptions>(Scheme)
             .Configure<IConfiguration>(static (options, configuration) => options.Token = ReadConfiguredToken(configuration));
         return authentication.AddScheme<DaprAuthenticationOptions, AppTokenHandler>(Scheme, configureOptions: null);

@@ -15,23 +15,17 @@ public static class Invocation
     /// <summary>Creates a handler that rewrites requests to applications as service invocations.</summary>
     /// <param name="sidecar">The sidecar's settings.</param>
     /// <param name="inner">The handler that sends the requests to the sidecar.</param>
-    public static HttpMessageHandler CreateHandler(DaprSettings sidecar, HttpMessageHandler inner)
-    {
-        ArgumentNullException.ThrowIfNull(sidecar);
-        return new InvocationHandler
+    public static HttpMessageHandler CreateHandler(DaprSettings sidecar, HttpMessageHandler inner) =>
+        new InvocationHandler
         {
             DaprEndpoint = sidecar.HttpEndpoint.AbsoluteUri,
             InnerHandler = sidecar.ApiToken is { } token ? new TokenHandler(token) { InnerHandler = inner } : inner,
         };
-    }
 
     /// <summary>Creates an invoker that calls an application's gRPC services through the sidecar.</summary>
-    public static CallInvoker CreateInvoker(DaprSettings sidecar, string appId)
-    {
-        ArgumentNullException.ThrowIfNull(sidecar);
-        return DaprClient.CreateInvocationInvoker(
+    public static CallInvoker CreateInvoker(DaprSettings sidecar, string appId) =>
+        DaprClient.CreateInvocationInvoker(
             appId, DirectHandler.CreateChannelOptions(), sidecar.GrpcEndpoint?.GetLeftPart(UriPartial.Authority), sidecar.ApiToken);
-    }
 
     /// <summary>
     /// Adds the sidecar's API token to each request. This handler is needed because the Dapr SDK's <c>InvocationHandler</c>, which wraps

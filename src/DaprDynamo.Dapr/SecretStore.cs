@@ -26,7 +26,6 @@ public static class SecretStore
     /// <exception cref="OptionsValidationException">The store cannot be read, or has no secret for the section.</exception>
     public static IReadOnlyList<KeyValuePair<string, string?>> AddSecretStore(this IConfigurationManager configuration, string section)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         if (configuration[$"{section}:{StoreNameSetting}"] is not { Length: > 0 } store)
         {
             return [];

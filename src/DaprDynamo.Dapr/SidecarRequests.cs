@@ -8,9 +8,5 @@ public static class SidecarRequests
     private static readonly string[] SidecarHeaders = ["dapr-caller-app-id", "dapr-callee-app-id", DaprSettings.TokenHeader];
 
     /// <summary>Whether a request has a sidecar's headers. Any client can forge them, so this is not authentication.</summary>
-    public static bool CameThroughSidecar(this HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return Array.Exists(SidecarHeaders, request.Headers.ContainsKey);
-    }
+    public static bool CameThroughSidecar(this HttpRequest request) => Array.Exists(SidecarHeaders, request.Headers.ContainsKey);
 }

@@ -13,7 +13,6 @@ public static class RequestReporting
     /// </summary>
     public static IApplicationBuilder UseRequestReporting(this IApplicationBuilder app)
     {
-        ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
         var log = new RequestLog(services.GetRequiredService<Serilog.ILogger>());
         IKeyRequestObserver[] observers = [.. services.GetServices<IKeyRequestObserver>()];

@@ -14,7 +14,6 @@ public sealed class InProcessNode : IAsyncDisposable
     /// <summary>Builds the node's host without starting it. Port and file errors surface only when it starts.</summary>
     public InProcessNode(InProcessNodeOptions options)
     {
-        ArgumentNullException.ThrowIfNull(options);
         var settings = options.ToConfiguration();
         Host = options.IsIsolated
             ? NodeHost.BuildIsolated(settings, Isolate + options.ConfigureDefaults, ConfigureServices)

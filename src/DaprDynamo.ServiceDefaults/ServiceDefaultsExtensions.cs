@@ -31,9 +31,6 @@ public static class ServiceDefaultsExtensions
     public static WebApplicationBuilder AddServiceDefaults(
         this WebApplicationBuilder builder, ServiceIdentity identity, Action<ServiceDefaultsOptions>? configure = null)
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentNullException.ThrowIfNull(identity);
-
         var options = new ServiceDefaultsOptions();
         configure?.Invoke(options);
         var invalidVariables = OtelVariable.UnsetInvalid(builder.Configuration);
@@ -68,7 +65,6 @@ public static class ServiceDefaultsExtensions
     public static IEndpointConventionBuilder? MapServiceDefaults(
         this WebApplication app, Func<HttpContext, Task<bool>>? mayReadHealthDetails = null)
     {
-        ArgumentNullException.ThrowIfNull(app);
         app.MapHealthEndpoints(mayReadHealthDetails);
         return app.MapMetrics();
     }

@@ -15,8 +15,6 @@ public sealed partial class MemoryRecordStore
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
         return RunLocked(() => ChangeHint(ownerId, key, change), cancellationToken);
     }
 
@@ -24,7 +22,6 @@ public sealed partial class MemoryRecordStore
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
         return RunLocked(() => _hints.GetValueOrDefault(ownerId)?.Find(key)?.Record, cancellationToken);
     }
 

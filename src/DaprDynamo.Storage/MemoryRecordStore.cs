@@ -41,7 +41,6 @@ public sealed partial class MemoryRecordStore : IRecordStore
     /// <exception cref="ArgumentOutOfRangeException">The generation or the size is out of range.</exception>
     public MemoryRecordStore(PartitionSpace space, ulong? generation = null, long maxSizeBytes = DefaultMaxSizeBytes)
     {
-        ArgumentNullException.ThrowIfNull(space);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxSizeBytes, 1);
         if (generation is { } given)
         {
@@ -68,41 +67,24 @@ public sealed partial class MemoryRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return RunLocked(() => _partitions[_space.PartitionOf(key)]?.Find(key), cancellationToken);
-    }
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
+        RunLocked(() => _partitions[_space.PartitionOf(key)]?.Find(key), cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return RunLocked(() => _partitions[_space.PartitionOf(key)]?.Find(key) is not null, cancellationToken);
-    }
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
+        RunLocked(() => _partitions[_space.PartitionOf(key)]?.Find(key) is not null, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
-        return RunLocked(() => ApplyRegisterChange(key, held => held with { Record = change(held.Record) }).Record, cancellationToken);
-    }
+    public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) =>
+        RunLocked(() => ApplyRegisterChange(key, held => held with { Record = change(held.Record) }).Record, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
-        return RunLocked(() => ApplyRegisterChange(key, change), cancellationToken);
-    }
+    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken) =>
+        RunLocked(() => ApplyRegisterChange(key, change), cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return RunLocked(() => _registers[_space.PartitionOf(key)]?.Find(key), cancellationToken);
-    }
+    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
+        RunLocked(() => _registers[_space.PartitionOf(key)]?.Find(key), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(

@@ -104,10 +104,6 @@ public sealed class SqliteRecordStore : IRecordStore
     public static Task<SqliteRecordStore> OpenAsync(
         SqliteStoreOptions options, PartitionSpace space, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(space);
-        ArgumentNullException.ThrowIfNull(time);
-        ArgumentNullException.ThrowIfNull(logger);
         options.Validate();
         // Run on the thread pool, because SQLite blocks its caller and the integrity check reads the whole file.
         return Task.Run(() => SqliteStoreFactory.Open(options, space, time, logger), cancellationToken);
@@ -123,47 +119,28 @@ public sealed class SqliteRecordStore : IRecordStore
         Task.Run(() => SqliteStoreFactory.PeekMetadata(options, name), cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return _keyReader.ReadAsync(key, cancellationToken);
-    }
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) => _keyReader.ReadAsync(key, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return _keyReader.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
-    }
+    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
+        _keyReader.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return _keyReader.HasRecordAsync(key, cancellationToken);
-    }
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
+        _keyReader.HasRecordAsync(key, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
-        return new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
-    }
+    public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) =>
+        new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
 
     /// <inheritdoc/>
-    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
-        return new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
-    }
+    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken) =>
+        new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes)
     {
-        ArgumentNullException.ThrowIfNull(changes);
         try
         {
             await _components.RecordWriter.WriteAsync(changes, static (session, changes) => session.UpdateAll(changes))
@@ -184,11 +161,8 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return _keyReader.ReadRegisterAsync(key, cancellationToken);
-    }
+    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
+        _keyReader.ReadRegisterAsync(key, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
@@ -215,12 +189,9 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return await _components.RecordWriter.WriteAsync(session => session.ReplaceCorruptRecord(key, record), cancellationToken)
+    public async ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken) =>
+        await _components.RecordWriter.WriteAsync(session => session.ReplaceCorruptRecord(key, record), cancellationToken)
             .ConfigureAwait(false);
-    }
 
     /// <inheritdoc/>
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
@@ -244,8 +215,6 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
         return new(_components.DatabaseWriter.WriteAsync(session => session.ChangeHint(ownerId, key, change), cancellationToken));
     }
 
@@ -253,7 +222,6 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
         return _components.Readers.ReadAsync(session => session.Hints.Find(ownerId, key)?.Record, cancellationToken);
     }
 

@@ -54,7 +54,6 @@ public static class ApiDocs
     public static IEndpointConventionBuilder MapApiDocs(
         this IEndpointRouteBuilder endpoints, Action<ScalarOptions, HttpContext>? configure = null)
     {
-        ArgumentNullException.ThrowIfNull(endpoints);
         var docs = endpoints.MapGroup("");
         docs.MapOpenApi("/openapi/{documentName}.json");
         docs.MapScalarApiReference(PagePath, (options, context) =>

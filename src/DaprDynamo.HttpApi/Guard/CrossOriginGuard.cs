@@ -42,7 +42,6 @@ public sealed class CrossOriginGuard
     /// <param name="ownNames">The host's own names, which are allowed in addition to <c>localhost</c>.</param>
     public CrossOriginGuard(IConfiguration configuration, bool isOnNetwork, params IEnumerable<string> ownNames)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         _listensOnNonLoopbackAddress = isOnNetwork;
         // Skip the wildcard listen address "*": as a pattern, it would allow every name.
         _allowedHostNames =
@@ -55,7 +54,6 @@ public sealed class CrossOriginGuard
     /// </summary>
     public string? CheckHostAndOrigin(HttpRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         // Health probes may use any host name. They change nothing and return no stored data.
         if (request.Path.StartsWithSegments(HealthExtensions.Root, StringComparison.Ordinal))
         {
@@ -70,11 +68,8 @@ public sealed class CrossOriginGuard
     /// cross-origin requests, but not to an attacker's host name, so DNS rebinding is no threat. Returns the error message, or null to
     /// allow the request.
     /// </summary>
-    public string? CheckOrigin(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return IsSameOrigin(request) || IsAllowedOrigin(request) || IsOpenToAnyOrigin(request) ? null : OriginNotAllowedMessage;
-    }
+    public string? CheckOrigin(HttpRequest request) =>
+        IsSameOrigin(request) || IsAllowedOrigin(request) || IsOpenToAnyOrigin(request) ? null : OriginNotAllowedMessage;
 
     /// <summary>
     /// Removes the <c>ttl</c> option from a read if a web page on another origin may have sent it, so that the page cannot extend a key's
@@ -82,7 +77,6 @@ public sealed class CrossOriginGuard
     /// </summary>
     public void RemoveTtlFromCrossOriginRead(HttpRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (!MayRenewTtl(request) && RequestDescription.Of(request).Effect == RequestEffect.Renew)
         {
             TtlRenewalGuard.SkipTtlRenewal(request.HttpContext, TtlRenewalGuard.CrossOriginSkipReason);
@@ -90,11 +84,7 @@ public sealed class CrossOriginGuard
     }
 
     /// <summary>Returns whether a request has headers that browsers add.</summary>
-    public static bool IsFromBrowser(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return HasOriginHeaders(request) || HasBrowserUserAgent(request);
-    }
+    public static bool IsFromBrowser(HttpRequest request) => HasOriginHeaders(request) || HasBrowserUserAgent(request);
 
     /// <summary>Returns the origins that may send cross-origin requests, such as <c>https://shop.example</c>.</summary>
     internal static string[] ReadAllowedOrigins(IConfiguration configuration) => ReadList(configuration, HostSettings.AllowedOrigins);

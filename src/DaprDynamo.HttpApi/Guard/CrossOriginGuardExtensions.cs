@@ -29,7 +29,6 @@ public static class CrossOriginGuardExtensions
     /// <summary>Enables CORS for the origins in the <c>AllowedOrigins</c> setting. Does nothing if the setting is empty.</summary>
     public static void UseAllowedOrigins(this WebApplication app)
     {
-        ArgumentNullException.ThrowIfNull(app);
         if (CrossOriginGuard.ReadAllowedOrigins(app.Configuration) is { Length: > 0 } origins)
         {
             app.UseCors(policy => policy.WithOrigins(origins).AllowAnyMethod().AllowAnyHeader().WithExposedHeaders("*"));

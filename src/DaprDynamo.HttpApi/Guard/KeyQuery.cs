@@ -50,7 +50,6 @@ public readonly record struct KeyQuery
     /// <summary>Reads the query of a request target.</summary>
     public static KeyQuery Of(string target)
     {
-        ArgumentNullException.ThrowIfNull(target);
         var query = default(KeyQuery);
         foreach (var parameter in new QueryStringEnumerable(TextOf(target)))
         {
@@ -64,7 +63,6 @@ public readonly record struct KeyQuery
     /// <param name="encodedValue">The new value; null to remove the parameter.</param>
     public static string ReplaceParameter(string target, string name, string? encodedValue)
     {
-        ArgumentNullException.ThrowIfNull(target);
         var query = TextOf(target).ToString();
         var replacement = encodedValue is null ? null : $"{name}={encodedValue}";
         var parameters = (query.Length == 0 ? [] : query[1..].Split('&'))

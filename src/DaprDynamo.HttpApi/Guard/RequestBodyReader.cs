@@ -32,25 +32,17 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     public long InFlightSizeBytes => Interlocked.Read(ref _inFlightSizeBytes);
 
     /// <summary>Returns how many bytes of a request's body <see cref="ReadAsync(HttpRequest)"/> has accepted.</summary>
-    public static long ReceivedSizeBytesOf(HttpContext context)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        return context.Features.Get<Reservation>()?.SizeBytes ?? 0;
-    }
+    public static long ReceivedSizeBytesOf(HttpContext context) => context.Features.Get<Reservation>()?.SizeBytes ?? 0;
 
     /// <summary>Returns whether a request announces a body that exceeds the whole budget, so that no retry can succeed.</summary>
-    public bool CanNeverRead(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return request.ContentLength > Math.Max(_maxSizeBytes, RequestLimits.AreExtended(request) ? KeyApi.MaxExtendedBodySizeBytes : 0);
-    }
+    public bool CanNeverRead(HttpRequest request) =>
+        request.ContentLength > Math.Max(_maxSizeBytes, RequestLimits.AreExtended(request) ? KeyApi.MaxExtendedBodySizeBytes : 0);
 
     /// <summary>Reads a request's whole body, which counts against the budget until the request completes.</summary>
     /// <returns>The body; null if it would exceed the budget.</returns>
     /// <exception cref="IOException">The body is malformed, incomplete, or larger than the server allows.</exception>
     public async ValueTask<byte[]?> ReadAsync(HttpRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
         {
             return [];
@@ -75,7 +67,6 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     /// <inheritdoc cref="ReadAsync(HttpRequest)"/>
     public async ValueTask<byte[]?> ReadAndReleaseReservationAsync(HttpRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         using var share = new Reservation(this);
         return await ReadAsync(request, share).ConfigureAwait(false);
     }

@@ -104,25 +104,14 @@ public sealed record RequestDescription
     private bool IsTransaction => Batch?.TransactionSize > 0;
 
     /// <summary>Returns the description of a received request. The first call must precede any middleware that rewrites the path.</summary>
-    public static RequestDescription Of(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return request.HttpContext.Features.Get<RequestDescription>() ?? Classify(request);
-    }
+    public static RequestDescription Of(HttpRequest request) => request.HttpContext.Features.Get<RequestDescription>() ?? Classify(request);
 
     /// <summary>Describes a request that is about to be sent.</summary>
-    public static RequestDescription Of(HttpRequestMessage request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return new(request.Method.Method, request.RequestUri!.PathAndQuery, routedPath: default, HeaderFacts.Of(request.Headers));
-    }
+    public static RequestDescription Of(HttpRequestMessage request) =>
+        new(request.Method.Method, request.RequestUri!.PathAndQuery, routedPath: default, HeaderFacts.Of(request.Headers));
 
     /// <summary>Makes this the description that <see cref="Of(HttpRequest)"/> returns.</summary>
-    public void AttachTo(HttpContext context)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        context.Features.Set(this);
-    }
+    public void AttachTo(HttpContext context) => context.Features.Set(this);
 
     /// <summary>Describes a received request, and replaces any earlier description. Call it after changing the request's target.</summary>
     internal static RequestDescription Classify(HttpRequest request)

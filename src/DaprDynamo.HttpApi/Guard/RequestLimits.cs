@@ -8,11 +8,7 @@ namespace DaprDynamo.HttpApi.Guard;
 public static class RequestLimits
 {
     /// <summary>Returns whether a request asks for the extended limits.</summary>
-    public static bool AreExtended(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return request.Headers[KeyApi.LimitsHeader] == KeyApi.ExtendedLimits;
-    }
+    public static bool AreExtended(HttpRequest request) => request.Headers[KeyApi.LimitsHeader] == KeyApi.ExtendedLimits;
 
     /// <summary>Returns whether a request has the header with any other value.</summary>
     public static bool IsHeaderInvalid(HttpRequest request) => !AreExtended(request) && request.Headers.ContainsKey(KeyApi.LimitsHeader);

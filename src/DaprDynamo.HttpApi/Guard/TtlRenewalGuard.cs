@@ -29,7 +29,6 @@ public static class TtlRenewalGuard
     /// <param name="reason"><see cref="ReadOnlySkipReason"/> or <see cref="CrossOriginSkipReason"/>.</param>
     public static void SkipTtlRenewal(HttpContext context, string reason)
     {
-        ArgumentNullException.ThrowIfNull(context);
         var request = context.Request;
         var description = RequestDescription.Of(request);
         if (description.IsBatch)

@@ -15,7 +15,6 @@ public static class CertificateRules
     /// <param name="nodeId">The node that has the certificates; null for the portal.</param>
     public static IEnumerable<ClusterProblem> List(CertificateState state, string? nodeId)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return
         [
             .. state.ListExpiring().Select(lifetime => DescribeExpiry(lifetime, lifetime.NotAfter < state.Now, nodeId)),

@@ -9,13 +9,10 @@ namespace DaprDynamo.HttpApi.Health;
 /// </summary>
 public static class ClusterRules
 {
-    public static IEnumerable<ClusterProblem> List(ClusterFacts facts)
-    {
-        ArgumentNullException.ThrowIfNull(facts);
-        return AvailabilityRules.FindOutage(facts) is { } outage
+    public static IEnumerable<ClusterProblem> List(ClusterFacts facts) =>
+        AvailabilityRules.FindOutage(facts) is { } outage
             ? [outage, .. MemberRules.List(facts, hasOutage: true)]
             : [.. AvailabilityRules.ListRisks(facts), .. MemberRules.List(facts, hasOutage: false)];
-    }
 
     /// <summary>Returns the remedy for a member that will not return.</summary>
     public static IEnumerable<RemedyStep> DescribeHowToReplace(ClusterFacts facts, string nodeId) =>

@@ -12,7 +12,6 @@ public readonly record struct MemberMajority(int Responding, int Owners)
 
     public static MemberMajority Of(MembersResponse members)
     {
-        ArgumentNullException.ThrowIfNull(members);
         var owners = members.Members.Where(OwnsPartitions).ToList();
         return new(owners.Count(owner => !IsLost(owner)), owners.Count);
     }

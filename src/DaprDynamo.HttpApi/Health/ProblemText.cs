@@ -22,7 +22,6 @@ public static class ProblemText
     /// <param name="conjunction">The word before the last item.</param>
     public static string ListNodes(IReadOnlyList<string> nodeIds, string conjunction = "and")
     {
-        ArgumentNullException.ThrowIfNull(nodeIds);
         var namedCount = nodeIds.Count > MaxListedNodes ? MaxListedNodes - 1 : nodeIds.Count - 1;
         var last = nodeIds.Count > MaxListedNodes ? CountText.Of(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
         return namedCount == 0 ? last : $"{string.Join(", ", nodeIds.Take(namedCount))} {conjunction} {last}";

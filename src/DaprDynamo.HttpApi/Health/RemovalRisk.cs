@@ -21,8 +21,6 @@ public sealed record RemovalRisk(IReadOnlyList<string> LostIds, int Partitions, 
     /// <param name="removedId">A member that is given up even if it responds; null for none.</param>
     public static RemovalRisk Of(MembersResponse members, RingResponse ring, string? removedId = null)
     {
-        ArgumentNullException.ThrowIfNull(members);
-        ArgumentNullException.ThrowIfNull(ring);
         var lostIds = members.Members.Where(member => MemberMajority.IsLost(member) || member.NodeId == removedId)
             .Select(member => member.NodeId).ToList();
         var surviving = ring.PreferenceLists.Where(owners => owners.Count == 0 || !owners.All(lostIds.Contains)).ToList();

@@ -71,7 +71,6 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>Writes the status, headers and body of the response.</summary>
     public async Task WriteAsync(HttpContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         var body = ToJson(context.TraceIdentifier);
         var response = context.Response;
         response.StatusCode = Status;
@@ -101,7 +100,6 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>Writes all extension members.</summary>
     public void WriteExtensions(Utf8JsonWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         WriteExtraJsonProperties?.Invoke(writer);
         if (UnresponsiveIds is null)
         {

@@ -8,7 +8,6 @@ public static class ProblemNodes
     public static T WithUnresponsive<T>(this T problem, IReadOnlyList<string>? nodeIds)
         where T : HttpProblem
     {
-        ArgumentNullException.ThrowIfNull(problem);
         return nodeIds is null or []
             ? problem
             : problem with { Detail = $"{problem.Detail} Not responding: {string.Join(", ", nodeIds)}.", UnresponsiveIds = nodeIds };

@@ -52,7 +52,6 @@ public sealed record NodeStartCommand(string NodeId, MembersResponse Members, Ri
     /// <param name="takenPorts">The ports that the new node and its sidecar must not use.</param>
     public string Build(IReadOnlySet<int> takenPorts)
     {
-        ArgumentNullException.ThrowIfNull(takenPorts);
         var (launcher, settings) = Setup.UsesDapr ? ListDaprArguments(takenPorts) : ([], ListDirectSettings(takenPorts));
         string[] arguments = [.. launcher, "daprdynamo", "node", .. settings, .. ListClusterSettings()];
         return string.Join(' ', arguments.Select(Quote));

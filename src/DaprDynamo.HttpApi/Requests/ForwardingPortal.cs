@@ -15,11 +15,8 @@ public static class ForwardingPortal
 
     /// <summary>Returns the ID of the portal that forwarded a request.</summary>
     /// <returns>Null if the request has no such header, or its value is not 1 to 32 visible ASCII characters.</returns>
-    public static string? IdOf(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return request.Headers[HeaderName] is [{ Length: > 0 and <= MaxIdLength } id] && !id.AsSpan().ContainsAnyExceptInRange('!', '~')
+    public static string? IdOf(HttpRequest request) =>
+        request.Headers[HeaderName] is [{ Length: > 0 and <= MaxIdLength } id] && !id.AsSpan().ContainsAnyExceptInRange('!', '~')
             ? id
             : null;
-    }
 }

@@ -47,7 +47,6 @@ public static class HttpRequestEvents
     /// <summary>Returns an event's share of a bounded list. A row or a long list of keys takes as much memory as an event.</summary>
     public static int WeightOf(RequestEvent request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var keyCharacters = request.Transaction?.Keys.Sum(static listed => listed.Key.Length) ?? 0;
         return 1 + (request.Rows?.Count ?? 0) + (keyCharacters / KeyCharactersPerWeight);
     }

@@ -36,7 +36,6 @@ public static class EventStream
     /// <summary>Sets the headers of a stream.</summary>
     public static void Begin(HttpContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
 
         // State the charset, because some clients otherwise decode text/* as ISO-8859-1.
@@ -58,8 +57,6 @@ public static class EventStream
     /// </summary>
     public static void WriteUnavailable(HttpContext context, HttpProblem problem)
     {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(problem);
         var output = context.Response.BodyWriter;
         WriteField(output, "retry", FormattableString.Invariant($"{(problem.RetryAfterSeconds ?? 1) * 1000L}"));
         WriteField(output, "event", WatchEventNames.Unavailable);
@@ -92,11 +89,7 @@ public static class EventStream
     /// Returns the effective HTTP status of a response. If <see cref="RejectWithErrorEventAsync"/> sent an error as an event inside a 200
     /// response, this is the status of that error.
     /// </summary>
-    public static int StatusOf(HttpContext context)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        return context.Features.Get<Rejection>()?.Problem.Status ?? context.Response.StatusCode;
-    }
+    public static int StatusOf(HttpContext context) => context.Features.Get<Rejection>()?.Problem.Status ?? context.Response.StatusCode;
 
     private sealed record Rejection(HttpProblem Problem);
 }

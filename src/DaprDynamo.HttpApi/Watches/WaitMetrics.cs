@@ -11,7 +11,6 @@ public static class WaitMetrics
     /// <summary>Omits a stream or long poll from <c>http.server.request.duration</c>: its duration is not a latency.</summary>
     public static void OmitFromRequestDuration(this HttpContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         if (context.Features.Get<IHttpMetricsTagsFeature>() is { } metrics)
         {
             metrics.MetricsDisabled = true;

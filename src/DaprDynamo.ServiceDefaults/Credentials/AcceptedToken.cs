@@ -48,7 +48,6 @@ public sealed class AcceptedToken<TGrant>
     /// <summary>Records a use. It names the caller at most once a second, because naming allocates.</summary>
     public void RecordUse<TState>(TState state, Func<TState, string> nameCaller)
     {
-        ArgumentNullException.ThrowIfNull(nameCaller);
         var now = Environment.TickCount64;
         if (_lastUse is not { } last || now - last.TickMs >= RecordingIntervalMs)
         {

@@ -11,11 +11,8 @@ public sealed record CertificateLifetime(string Setting, string Subject, DateTim
 
     private static readonly TimeSpan MaxWarningPeriod = TimeSpan.FromDays(30);
 
-    public static CertificateLifetime Of(string setting, X509Certificate2 certificate)
-    {
-        ArgumentNullException.ThrowIfNull(certificate);
-        return new(setting, certificate.Subject, certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
-    }
+    public static CertificateLifetime Of(string setting, X509Certificate2 certificate) =>
+        new(setting, certificate.Subject, certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
 
     /// <summary>Whether the certificate has expired, or should have been renewed by now.</summary>
     public bool IsExpiringAt(DateTimeOffset now) =>

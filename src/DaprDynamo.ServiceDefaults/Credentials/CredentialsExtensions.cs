@@ -16,7 +16,6 @@ public static class CredentialsExtensions
     public static void AddSecretFiles<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
         this IConfigurationManager configuration, string section)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         if (configuration[$"{section}:{Secrets.PathSetting}"] is { Length: > 0 } path)
         {
             var settingNames = SettingShape.SettingsOf(typeof(TOptions)).Select(static setting => setting.Name);
@@ -36,7 +35,6 @@ public static class CredentialsExtensions
         where TOptions : class, new()
         where TTokens : class, IHostTokens<TOptions>
     {
-        ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddSingleton(provider =>
         {

@@ -12,7 +12,6 @@ public sealed class CurrentTokenHandler(HttpMessageHandler inner, Func<string> r
     /// <inheritdoc/>
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (!request.Headers.NonValidated.Contains(HeaderName) && readToken() is { Length: > 0 } token)
         {
             request.Headers.Authorization = new("Bearer", token);

@@ -30,7 +30,6 @@ public sealed class HostCertificates
 
     public HostCertificates(IEnumerable<ICertificateSource> sources, IMeterFactory meters, ServiceIdentity identity, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(identity);
         _sources = [.. sources];
         _time = time;
         var meter = meters.Create("DaprDynamo.Certificates", identity.Version, [new("service.instance.id", identity.InstanceId)]);

@@ -24,8 +24,6 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
     /// <summary>Reads the certificates that Kestrel's settings name. Kestrel itself reports a certificate that it cannot load.</summary>
     public RenewedCertificates(IConfiguration configuration, IHostEnvironment environment, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
-        ArgumentNullException.ThrowIfNull(environment);
         _time = time;
         _entries =
         [
@@ -53,7 +51,6 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
     /// <summary>Makes one TLS handshake use the current version of its certificate.</summary>
     public void ApplyTo(SslServerAuthenticationOptions handshake, string endpointSection)
     {
-        ArgumentNullException.ThrowIfNull(handshake);
         var initial = handshake.ServerCertificateContext?.TargetCertificate ?? handshake.ServerCertificate;
         if (Find(initial, endpointSection) is { } current)
         {

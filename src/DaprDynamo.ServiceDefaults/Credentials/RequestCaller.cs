@@ -28,7 +28,6 @@ public static class RequestCaller
     /// <summary>Returns the caller's name.</summary>
     public static string Describe(HttpContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         Span<char> buffer = stackalloc char[MaxLength];
         return new string(buffer[..Write(context, buffer)]);
     }
@@ -36,7 +35,6 @@ public static class RequestCaller
     /// <summary>Returns the caller's name without the name of its authenticated client, which a node adds itself.</summary>
     public static string DescribeForNode(HttpContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         Span<char> buffer = stackalloc char[MaxLength];
         return new string(buffer[..WriteLabel(context, buffer)]);
     }

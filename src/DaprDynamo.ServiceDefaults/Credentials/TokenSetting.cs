@@ -46,7 +46,6 @@ public sealed record TokenSetting(string Name, string Value, string ListName, IR
     public static IEnumerable<ValidationResult> ValidateDistinct(
         IEnumerable<TokenSetting> unrestricted, IEnumerable<TokenSetting> restricted)
     {
-        ArgumentNullException.ThrowIfNull(restricted);
         var settingBySecret = unrestricted.SelectMany(static token => token.Values).DistinctBy(static each => each.Secret)
             .ToDictionary(static each => each.Secret, static each => each.Name);
         foreach (var (name, secret) in restricted.SelectMany(static token => token.Values.DistinctBy(static each => each.Secret)))

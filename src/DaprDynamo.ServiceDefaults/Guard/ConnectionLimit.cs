@@ -48,7 +48,6 @@ public sealed class ConnectionLimit
     /// </param>
     public static void AddTo(ListenOptions listen, int? max = null)
     {
-        ArgumentNullException.ThrowIfNull(listen);
         var bound = max ?? (ProcessLimits.MaxOpenFiles / OpenFileLimitDivisor);
         bound ??= (int)(ProcessLimits.MemorySizeBytes / HeapBytesPerConnection);
         var time = listen.ApplicationServices.GetService<TimeProvider>() ?? TimeProvider.System;

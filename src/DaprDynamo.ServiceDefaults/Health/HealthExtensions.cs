@@ -49,7 +49,6 @@ public static class HealthExtensions
     /// </param>
     public static void MapHealthEndpoints(this IEndpointRouteBuilder endpoints, Func<HttpContext, Task<bool>>? mayReadDetails = null)
     {
-        ArgumentNullException.ThrowIfNull(endpoints);
         var services = endpoints.ServiceProvider;
         var hasMajorityCheck =
             services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Any(check => check.Name == Majority);

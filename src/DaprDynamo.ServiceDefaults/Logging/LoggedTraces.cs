@@ -17,7 +17,6 @@ public sealed class LoggedTraces : ILogEventSink
     /// <inheritdoc/>
     public void Emit(LogEvent logEvent)
     {
-        ArgumentNullException.ThrowIfNull(logEvent);
         if (logEvent.TraceId is ActivityTraceId traceId)
         {
             var text = traceId.ToHexString();

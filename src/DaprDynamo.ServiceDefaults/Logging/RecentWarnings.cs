@@ -26,7 +26,6 @@ public sealed class RecentWarnings : ILogEventSink
     /// <inheritdoc/>
     public void Emit(LogEvent logEvent)
     {
-        ArgumentNullException.ThrowIfNull(logEvent);
         if (logEvent.Level < LogEventLevel.Warning)
         {
             return;

@@ -9,7 +9,6 @@ public static class EditDistance
     /// <returns>Null if no name is similar.</returns>
     public static string? FindClosest(string typed, IEnumerable<string> names)
     {
-        ArgumentNullException.ThrowIfNull(typed);
         var word = typed.TrimStart('-');
 
         // Allow about one edit per three letters. With more, a short word would match almost any name.
@@ -26,11 +25,8 @@ public static class EditDistance
     /// Returns the Damerau-Levenshtein distance (optimal string alignment), ignoring case. Inserting, deleting or replacing a letter counts
     /// as one edit, and so does swapping two adjacent letters.
     /// </summary>
-    /// <exception cref="ArgumentNullException">A name is null.</exception>
     public static int Between(string left, string right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         var from = left.ToUpperInvariant();
         var to = right.ToUpperInvariant();
         var distances = Enumerable.Range(0, from.Length + 1).Select(i => Enumerable.Range(i, to.Length + 1).ToArray()).ToArray();

@@ -31,7 +31,6 @@ public sealed class ListenAddresses(IConfiguration configuration, IOptions<Kestr
     /// <summary>Returns the name and URL of each endpoint in <c>Kestrel:Endpoints</c>.</summary>
     public static IReadOnlyList<KeyValuePair<string, string>> ReadNamedEndpoints(IConfiguration configuration)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         return
         [
             .. configuration.GetSection(EndpointsSection).GetChildren()
@@ -44,15 +43,12 @@ public sealed class ListenAddresses(IConfiguration configuration, IOptions<Kestr
     /// Returns the addresses that apply without named endpoints: <c>urls</c>, or else wildcard addresses for <c>http_ports</c> and
     /// <c>https_ports</c>, which container images set.
     /// </summary>
-    public static IReadOnlyList<string> ReadUrls(IConfiguration configuration)
-    {
-        ArgumentNullException.ThrowIfNull(configuration);
-        return Split(configuration[WebHostDefaults.ServerUrlsKey]) is { Length: > 0 } addresses ? addresses :
+    public static IReadOnlyList<string> ReadUrls(IConfiguration configuration) =>
+        Split(configuration[WebHostDefaults.ServerUrlsKey]) is { Length: > 0 } addresses ? addresses :
         [
             .. Split(configuration[WebHostDefaults.HttpPortsKey]).Select(port => $"http://*:{port}"),
             .. Split(configuration[WebHostDefaults.HttpsPortsKey]).Select(port => $"https://*:{port}"),
         ];
-    }
 
     /// <summary>Whether only this machine can reach an address.</summary>
     public static bool IsLoopback(string address)

@@ -39,8 +39,6 @@ public static partial class SectionBinding
     public static string? FindErrorInNamedSection<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(
         IConfigurationSection named)
     {
-        ArgumentNullException.ThrowIfNull(named);
-
         // A token or a prefix in place of a name would make its value, such as "true" or "*", a token or a right. Do not quote it.
         if (named.AsEnumerable(makePathsRelative: true).Any(static setting => !PlainNames().IsMatch(setting.Key)))
         {

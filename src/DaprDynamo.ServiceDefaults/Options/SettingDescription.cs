@@ -23,7 +23,6 @@ public sealed record SettingDescription(string Key, string Type, string Default,
     public static IReadOnlyList<SettingDescription> FromKeyConstants(
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields)] Type constantsClass)
     {
-        ArgumentNullException.ThrowIfNull(constantsClass);
         var documentation = ReadXmlSummaries(constantsClass.Assembly);
         return
         [

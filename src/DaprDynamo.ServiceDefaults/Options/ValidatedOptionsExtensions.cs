@@ -18,7 +18,6 @@ public static class ValidatedOptionsExtensions
         this IServiceCollection services, string section)
         where T : class
     {
-        ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrWhiteSpace(section);
         services.AddSingleton<IValidateOptions<T>>(new AnnotationValidation<T>(section));
         return services.AddOptions<T>()

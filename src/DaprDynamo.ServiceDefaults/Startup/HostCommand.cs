@@ -28,7 +28,6 @@ public static class HostCommand
         string[] args, string description, string section, Func<Task<int>> run, params IReadOnlyList<HostArgument> arguments)
         where TOptions : new()
     {
-        ArgumentNullException.ThrowIfNull(run);
         if (args.Any(arg => arg is "--help" or "-h" or "-?" or "--version"))
         {
             return await CreateHelpCommand(description, arguments, SettingDescription.OfOptions<TOptions>(section))

@@ -26,7 +26,6 @@ public static class HostRunner
         TextWriter? error = null,
         CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(build);
         error ??= Console.Error;
 
         IHost? host = null;

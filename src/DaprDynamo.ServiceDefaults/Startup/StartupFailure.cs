@@ -21,7 +21,6 @@ public sealed partial record StartupFailure(string Message, int ExitCode)
     /// <param name="addresses">The configured listen addresses, for socket errors that do not name the address.</param>
     public static StartupFailure? From(Exception exception, IEnumerable<string>? addresses = null)
     {
-        ArgumentNullException.ThrowIfNull(exception);
         var where = string.Join(", ", addresses ?? []);
         return exception switch
         {

@@ -11,7 +11,6 @@ internal static class KeyScanner
     /// <exception cref="ArgumentOutOfRangeException">A partition does not exist, or a limit is below 1.</exception>
     public static void Validate(KeyScanQuery query, PartitionSpace space)
     {
-        ArgumentNullException.ThrowIfNull(query);
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(query.MaxScannedKeys, 1);
         foreach (var partition in query.Partitions)

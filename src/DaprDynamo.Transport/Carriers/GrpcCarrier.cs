@@ -21,7 +21,6 @@ public sealed class GrpcCarrier(Func<string, CallInvoker> createInvoker) : ILink
     /// <inheritdoc/>
     public Task<ICarrierConnection> ConnectAsync(string peerId, Uri address, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(address);
         var client = new Protocol.PeerLinks.PeerLinksClient(_invokers.GetOrAdd(address.Host, createInvoker));
         return Task.FromResult<ICarrierConnection>(
             new StreamLink(client.Open([DaprStreamingHeader], cancellationToken: CancellationToken.None)));

@@ -10,7 +10,6 @@ public sealed class TcpLinkHandler(LinkServer server) : ConnectionHandler
     /// <inheritdoc/>
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
-        ArgumentNullException.ThrowIfNull(connection);
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })
         {
             LinkSocket.EnableKeepAlive(socket);

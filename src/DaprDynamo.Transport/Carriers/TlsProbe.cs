@@ -19,8 +19,6 @@ public static class TlsProbe
     /// <returns>Why TLS prevents a link; null if it does not, or if the peer is unreachable for another reason.</returns>
     public static async Task<string?> FindFailureAsync(TcpCarrier carrier, string peerId, Uri address, CancellationToken timeout)
     {
-        ArgumentNullException.ThrowIfNull(carrier);
-
         // A peer that is just exiting also closes the connection, so only a repeated failure counts.
         var first = await ProbeOnceAsync(carrier, peerId, address, timeout).ConfigureAwait(false);
         return first is null ? null : await ProbeOnceAsync(carrier, peerId, address, timeout).ConfigureAwait(false);

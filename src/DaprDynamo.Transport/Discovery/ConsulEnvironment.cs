@@ -32,8 +32,6 @@ public sealed class ConsulEnvironment(Func<string, string?> variable, ILogger lo
     /// <exception cref="ConsulException">A variable is invalid. The message names it, and contains no secret.</exception>
     public ConsulAgent CreateAgent(string address, string token, TimeSpan timeout)
     {
-        ArgumentNullException.ThrowIfNull(address);
-        ArgumentNullException.ThrowIfNull(token);
         var (uri, socket) = ParseAddress(address.Length > 0 ? address.Trim() : _variables.ReadString(AddressVariable) ?? DefaultAddress);
         var aclToken = token.Length > 0 ? RequirePrintableToken(token, "Dynamo:ConsulToken") : ReadToken();
         var tls = ReadTls(uri);

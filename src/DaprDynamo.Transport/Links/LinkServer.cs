@@ -37,8 +37,6 @@ public sealed class LinkServer(
     /// </returns>
     public async Task<bool> ServeAsync(IDuplexPipe pipe, string from, CancellationToken closed)
     {
-        ArgumentNullException.ThrowIfNull(pipe);
-
         // Clear the current trace context. A connection lasts for days, so its requests must not become part of the trace that opened it.
         Activity.Current = null;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, Volatile.Read(ref _aborted).Token);
