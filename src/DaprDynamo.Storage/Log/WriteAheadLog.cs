@@ -29,7 +29,22 @@ namespace DaprDynamo.Storage.Log;
 /// If the disk or the database is nearly full, commits go directly to the database, so that every acknowledged write is sure to fit. Reads
 /// are thread-safe. All other members are called only by the record writer's thread.
 /// </remarks>
-internal sealed class WriteAheadLog
+/// <param name="files">The log files.</param>
+/// <param name="recovered">The recovered batches; empty after a clean shutdown.</param>
+/// <param name="databaseWriter">Writes to the database.</param>
+/// <param name="vacuum">Returns the space that a flush frees.</param>
+/// <param name="freeSpace">Checks that the database has space for a flush.</param>
+/// <param name="time">Measures the pauses of a flush.</param>
+/// <param name="logger">Receives failures to flush the logs at shutdown.</param>
+internal sealed class WriteAheadLog(
+    LogFiles files,
+    IReadOnlyList<LogBatch> recovered,
+    GroupCommitWriter<WriteSession> databaseWriter,
+    ThrottledVacuum vacuum,
+    FreeSpaceCheck freeSpace,
+    PartitionSpace space,
+    TimeProvider time,
+    ILogger logger)
 {
     // The space that the current memtable's deletes must free in the database for it to be flushed before its log is full.
     private const long MinFreedSizeBytesForEarlyFlush = 1024 * 1024;
@@ -38,46 +53,13 @@ internal sealed class WriteAheadLog
     // that the memtable has deleted, and the memtable's receipts cannot expire.
     private const int IdleChecksBeforeFlush = 4;
 
-    private readonly LogFiles _files;
-    private readonly GroupCommitWriter<WriteSession> _databaseWriter;
-    private readonly FreeSpaceCheck _freeSpace;
-    private readonly PartitionSpace _space;
-    private readonly MemTableFlusher _flusher;
-    private readonly ILogger _logger;
-    private MemTablePair _memTables;
+    private readonly MemTableFlusher _flusher = new(files, databaseWriter, vacuum, time);
+    private MemTablePair _memTables = new(new MemTable(space), BeingFlushed: files.CurrentLogNumber != 0 ? Replay(recovered, space) : null);
     private Task _flushTask = Task.CompletedTask;
     private TaskCompletionSource _stopFlushThrottlingSignal = new();
-    private bool _mustFlushRecoveredLogs;
+    private bool _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
     private long _currentLogGrowthSizeBytes;
     private long _checksSinceLastAppend;
-
-    /// <summary>Creates the log, starting from any batches that were recovered after a crash.</summary>
-    /// <param name="files">The log files.</param>
-    /// <param name="recovered">The recovered batches; empty after a clean shutdown.</param>
-    /// <param name="database">Writes to the database.</param>
-    /// <param name="vacuum">Returns the space that a flush frees.</param>
-    /// <param name="freeSpace">Checks that the database has space for a flush.</param>
-    /// <param name="time">Measures the pauses of a flush.</param>
-    /// <param name="logger">Receives failures to flush the logs at shutdown.</param>
-    public WriteAheadLog(
-        LogFiles files,
-        IReadOnlyList<LogBatch> recovered,
-        GroupCommitWriter<WriteSession> database,
-        ThrottledVacuum vacuum,
-        FreeSpaceCheck freeSpace,
-        PartitionSpace space,
-        TimeProvider time,
-        ILogger logger)
-    {
-        _files = files;
-        _databaseWriter = database;
-        _freeSpace = freeSpace;
-        _space = space;
-        _flusher = new MemTableFlusher(files, database, vacuum, time);
-        _logger = logger;
-        _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
-        _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
-    }
 
     /// <summary>The key ranges that listings may skip. Every commit passes through this class, which keeps them valid.</summary>
     public ExpiredRanges ExpiredRanges { get; } = new();
@@ -88,16 +70,16 @@ internal sealed class WriteAheadLog
     public ImmutableArray<IndexDefinition> ValueIndexes { get; set; } = [];
 
     /// <summary>The size of the log files, in bytes.</summary>
-    public long SizeBytes => _files.SizeBytes;
+    public long SizeBytes => files.SizeBytes;
 
     /// <summary>The number of chunks (size-limited groups of entries) that memtable flushes have written to the database.</summary>
     public long FlushedChunkCount => _flusher.FlushedChunkCount;
 
     /// <summary>How long recent commits took to become durable.</summary>
-    public RecentDurations FsyncDurations => _files.FsyncDurations;
+    public RecentDurations FsyncDurations => files.FsyncDurations;
 
     /// <summary>The disk failure that blocks all record changes until a restart; null while the disk works.</summary>
-    public StoreCorruptException? FsyncFailure => _files.FsyncFailure;
+    public StoreCorruptException? FsyncFailure => files.FsyncFailure;
 
     /// <summary>
     /// The memtables, newest first. Read them before the database: a memtable is dropped only after it is flushed, so in this order a
@@ -144,7 +126,7 @@ internal sealed class WriteAheadLog
             if (!isLogged)
             {
                 FlushAll();
-                Wait(_databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
+                Wait(databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
             }
         }
         finally
@@ -162,8 +144,8 @@ internal sealed class WriteAheadLog
         }
 
         FinishFlush();
-        Wait(_databaseWriter.WriteAsync(corruption.Repair, CancellationToken.None));
-        _logger.LogWarning("Found a corrupt key or checksum in the database, and repaired the affected rows. Check the disk");
+        Wait(databaseWriter.WriteAsync(corruption.Repair, CancellationToken.None));
+        logger.LogWarning("Found a corrupt key or checksum in the database, and repaired the affected rows. Check the disk");
     }
 
     /// <summary>
@@ -195,29 +177,29 @@ internal sealed class WriteAheadLog
     {
         try
         {
-            if (_files.CurrentLogNumber != 0)
+            if (files.CurrentLogNumber != 0)
             {
                 FlushAll();
-                Wait(_databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(0), CancellationToken.None));
-                _files.Delete();
+                Wait(databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(0), CancellationToken.None));
+                files.Delete();
             }
         }
         catch (Exception error) when (error is StoreException or IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning(
+            logger.LogWarning(
                 "Failed to move the writes from the write-ahead logs into the database; the next start recovers them from the logs: "
                 + "{Reason}",
                 error.Message);
         }
         finally
         {
-            _files.Dispose();
+            files.Dispose();
         }
     }
 
-    private MemTable Replay(IReadOnlyList<LogBatch> batches)
+    private static MemTable Replay(IReadOnlyList<LogBatch> batches, PartitionSpace space)
     {
-        var table = new MemTable(_space);
+        var table = new MemTable(space);
         foreach (var batch in batches)
         {
             var keys = new Dictionary<Key, CachedKeyState>(batch.Keys.Count);
@@ -236,12 +218,12 @@ internal sealed class WriteAheadLog
     {
         var termsSizeBytes = EstimateTermsSizeBytes(changes);
         var sizeBytes = LogBatch.SizeBytesOf(changes) + termsSizeBytes;
-        if (sizeBytes > _files.MaxLogSizeBytes || !_freeSpace.HasEnoughSpace)
+        if (sizeBytes > files.MaxLogSizeBytes || !freeSpace.HasEnoughSpace)
         {
             return false;
         }
 
-        if (_files.CurrentLogNumber == 0)
+        if (files.CurrentLogNumber == 0)
         {
             var isStarted = TryStartFirstLog();
             if (!isStarted)
@@ -258,18 +240,18 @@ internal sealed class WriteAheadLog
             _mustFlushRecoveredLogs = false;
         }
 
-        if (!_files.HasSpaceFor(sizeBytes))
+        if (!files.HasSpaceFor(sizeBytes))
         {
             Rotate();
         }
 
         var appended = changes with { Logged = _memTables.Current };
-        if (!_files.TryAppend(appended, (int)LogBatch.SizeBytesOf(appended)))
+        if (!files.TryAppend(appended, (int)LogBatch.SizeBytesOf(appended)))
         {
             return false;
         }
 
-        _files.Reserve(termsSizeBytes);
+        files.Reserve(termsSizeBytes);
         _memTables.Current.Put(changes);
         _currentLogGrowthSizeBytes += changes.GrowthSizeBytes;
         _checksSinceLastAppend = 0;
@@ -295,7 +277,7 @@ internal sealed class WriteAheadLog
         ulong number;
         try
         {
-            number = _files.Create();
+            number = files.Create();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -304,8 +286,8 @@ internal sealed class WriteAheadLog
 
         // Write the new log's sequence number to the database before appending to that log, because crash recovery replays only the logs
         // that the database refers to.
-        Wait(_databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(number), CancellationToken.None));
-        _files.StartLog(number);
+        Wait(databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(number), CancellationToken.None));
+        files.StartLog(number);
         return true;
     }
 
@@ -317,21 +299,21 @@ internal sealed class WriteAheadLog
             Rotate();
             FinishFlush();
         }
-        else if (_files.HasLastAppendFailed)
+        else if (files.HasLastAppendFailed)
         {
             // The memtable is empty, but switch to a new log anyway. This log may contain a batch whose append failed, and crash recovery
             // would replay that batch over newer data.
-            var next = _files.CurrentLogNumber + 1;
-            Wait(_databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(next), CancellationToken.None));
-            _files.StartLog(next);
+            var next = files.CurrentLogNumber + 1;
+            Wait(databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(next), CancellationToken.None));
+            files.StartLog(next);
         }
     }
 
     private void Rotate()
     {
         FinishFlush();
-        _files.StartLog(_files.CurrentLogNumber + 1);
-        Volatile.Write(ref _memTables, new(new MemTable(_space), BeingFlushed: _memTables.Current));
+        files.StartLog(files.CurrentLogNumber + 1);
+        Volatile.Write(ref _memTables, new(new MemTable(space), BeingFlushed: _memTables.Current));
         _currentLogGrowthSizeBytes = 0;
         StartThrottledFlush();
     }

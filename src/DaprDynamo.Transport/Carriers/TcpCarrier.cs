@@ -21,14 +21,15 @@ namespace DaprDynamo.Transport.Carriers;
 /// Opens node-to-node connections (links) directly over TCP. Members know only each other's public HTTP addresses, so this class first asks
 /// the peer over HTTP which TCP port to use. It asks before every connection, because the port may change when the peer restarts.
 /// </summary>
-public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
+/// <param name="createHandler">Creates the handler of one HTTP request for a peer port.</param>
+/// <param name="options">The transport's limits and timeouts.</param>
+/// <param name="tls">The TLS settings for peers whose port uses TLS.</param>
+public sealed partial class TcpCarrier(Func<SocketsHttpHandler> createHandler, TransportOptions options, PeerTls tls)
+    : ILinkCarrier, IDisposable
 {
     private const int MaxResponseSizeBytes = 4 * 1024;
     private const int MaxErrorDetailLength = 500;
 
-    private readonly TransportOptions _options;
-    private readonly PeerTls _tls;
-    private readonly Func<SocketsHttpHandler> _createHandler;
     private readonly SocketConnectionContextFactory _connectionFactory = new(
         // Run continuations inline on the socket's I/O thread. That is safe, because the loop that receives responses only completes tasks
         // and never blocks.
@@ -36,24 +37,12 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
     private volatile bool _hasUsedTls;
 
-    /// <summary>Creates the carrier.</summary>
-    /// <param name="createHandler">Creates the handler of one HTTP request for a peer port.</param>
-    /// <param name="options">The transport's limits and timeouts.</param>
-    /// <param name="tls">The TLS settings for peers whose port uses TLS.</param>
-    public TcpCarrier(Func<SocketsHttpHandler> createHandler, TransportOptions options, PeerTls tls)
-    {
-        _options = options;
-        _tls = tls;
-        _createHandler = createHandler;
-    }
-
     /// <summary>Whether this node requires TLS, or has tried to connect to a peer that uses it.</summary>
-    public bool UsesTls => _tls.IsTlsRequired || _hasUsedTls;
+    public bool UsesTls => tls.IsTlsRequired || _hasUsedTls;
 
     /// <inheritdoc/>
     public async Task<ICarrierConnection> ConnectAsync(string peerId, Uri address, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(address);
         var peer = await GetPeerPortAsync(peerId, address, cancellationToken).ConfigureAwait(false);
         if (NodeId.IsValid(peerId) && peer.NodeId != peerId)
         {
@@ -61,7 +50,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
                 new PeerFailure(PeerFailureKind.Unreachable, $"{address} belongs to {peer.NodeId}, not to {peerId}."));
         }
 
-        if (_tls.IsTlsRequired && !peer.HasTls)
+        if (tls.IsTlsRequired && !peer.HasTls)
         {
             throw CreateTlsRejection(new($"{peerId} does not use TLS, but this node requires it (Dynamo:PeerTlsOnly)."));
         }
@@ -88,7 +77,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
         try
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            timeout.CancelAfter(_options.ConnectTimeoutMs);
+            timeout.CancelAfter(options.ConnectTimeoutMs);
             socket = await HappyEyeballs.Default.ConnectAsync(new DnsEndPoint(host, port), timeout.Token).ConfigureAwait(false);
             LinkSocket.EnableKeepAlive(socket);
             return socket;
@@ -98,7 +87,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
             socket?.Dispose();
             if (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             {
-                throw new IOException($"The connection timed out after {_options.ConnectTimeoutMs} ms.", failure);
+                throw new IOException($"The connection timed out after {options.ConnectTimeoutMs} ms.", failure);
             }
 
             throw;
@@ -111,7 +100,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
-            await stream.AuthenticateAsClientAsync(_tls.ClientOptionsForHost(host), cancellationToken).ConfigureAwait(false);
+            await stream.AuthenticateAsClientAsync(tls.ClientOptionsForHost(host), cancellationToken).ConfigureAwait(false);
             return new TlsLink(stream);
         }
         catch (Exception failure)
@@ -135,8 +124,8 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
         // The certificate of the client port usually has the same CA as that of the peer port. A handler cannot change its CAs after its
         // first request, so each request has its own.
-        using var handler = _createHandler();
-        handler.SslOptions = new() { CertificateChainPolicy = _tls.NewChainPolicy(), AllowTlsResume = false };
+        using var handler = createHandler();
+        handler.SslOptions = new() { CertificateChainPolicy = tls.NewChainPolicy(), AllowTlsResume = false };
         using var http = new HttpMessageInvoker(handler, disposeHandler: false);
         try
         {

@@ -15,50 +15,32 @@ namespace DaprDynamo.Transport.Links;
 /// Sends requests to peers. It keeps two links (multiplexed connections) to each peer, one for background transfers and one for everything
 /// else, so that the transfers do not delay client requests and heartbeats.
 /// </summary>
-public sealed class PeerLinks : IReplicaTransport, IDisposable
+/// <param name="carrier">Opens the connections.</param>
+/// <param name="self">The local node's identity.</param>
+/// <param name="options">The transport's limits and timeouts.</param>
+/// <param name="time">The clock for deadlines.</param>
+/// <param name="logger">Receives warnings when a peer rejects this node.</param>
+/// <param name="notReadyReason">Supplies <see cref="NotReadyReason"/>. Omit it if the carrier is always ready.</param>
+/// <param name="outageReason">Supplies <see cref="OutageReason"/>. Omit it if the carrier needs no other process.</param>
+public sealed class PeerLinks(
+    ILinkCarrier carrier,
+    LinkIdentity self,
+    TransportOptions options,
+    TimeProvider time,
+    ILogger<PeerLinks> logger,
+    Func<string?>? notReadyReason = null,
+    Func<string?>? outageReason = null) : IReplicaTransport, IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<LinkKey, OutboundLink> _links = new();
-    private readonly ILinkCarrier _carrier;
-    private readonly LinkIdentity _self;
-    private readonly TransportOptions _options;
-    private readonly TimeProvider _time;
-    private readonly RejectionLog _rejectionLog;
-    private readonly Func<string?> _notReadyReason;
-    private readonly Func<string?>? _outageReason;
-
-    /// <summary>Creates the transport.</summary>
-    /// <param name="carrier">Opens the connections.</param>
-    /// <param name="self">The local node's identity.</param>
-    /// <param name="options">The transport's limits and timeouts.</param>
-    /// <param name="time">The clock for deadlines.</param>
-    /// <param name="logger">Receives warnings when a peer rejects this node.</param>
-    /// <param name="notReadyReason">Supplies <see cref="NotReadyReason"/>. Omit it if the carrier is always ready.</param>
-    /// <param name="outageReason">Supplies <see cref="OutageReason"/>. Omit it if the carrier needs no other process.</param>
-    public PeerLinks(
-        ILinkCarrier carrier,
-        LinkIdentity self,
-        TransportOptions options,
-        TimeProvider time,
-        ILogger<PeerLinks> logger,
-        Func<string?>? notReadyReason = null,
-        Func<string?>? outageReason = null)
-    {
-        _carrier = carrier;
-        _self = self;
-        _options = options;
-        _time = time;
-        _rejectionLog = new RejectionLog(new AlertLog(time, logger));
-        _notReadyReason = notReadyReason ?? (() => null);
-        _outageReason = outageReason;
-    }
+    private readonly RejectionLog _rejectionLog = new(new AlertLog(time, logger));
 
     /// <inheritdoc/>
-    public string? NotReadyReason => _notReadyReason();
+    public string? NotReadyReason => notReadyReason?.Invoke();
 
     /// <inheritdoc/>
-    public string? OutageReason => _outageReason?.Invoke();
+    public string? OutageReason => outageReason?.Invoke();
 
     /// <summary>The counters of sent requests.</summary>
     public PeerTraffic Traffic { get; } = new();
@@ -66,15 +48,14 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
     /// <inheritdoc/>
     public Task<PeerResponse> SendAsync(MemberRecord target, PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(target);
         if (cancellationToken.IsCancellationRequested)
         {
             return Task.FromCanceled<PeerResponse>(cancellationToken);
         }
 
-        if (_notReadyReason() is { } notReadyReason)
+        if (NotReadyReason is { } reason)
         {
-            return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Unreachable, notReadyReason) { WasNeverSent = true });
+            return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Unreachable, reason) { WasNeverSent = true });
         }
 
         if (request is CoordinateOperation && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id })
@@ -83,7 +64,7 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
             request = request with { TraceParent = id };
         }
 
-        var pending = new LinkRequest(request.Encode(), request.Priority, deadline, _time);
+        var pending = new LinkRequest(request.Encode(), request.Priority, deadline, time);
         var link = LinkTo(target, request.Priority == RequestPriority.Background);
         var failure = link.Send(pending);
         if (failure is not null)
@@ -129,20 +110,20 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
 
         return _links.GetOrAdd(
             new(nodeId, address, isForBackground),
-            key => new OutboundLink(nodeId, _options, _time, cancellationToken => ConnectAsync(nodeId, address, cancellationToken)));
+            key => new OutboundLink(nodeId, options, time, cancellationToken => ConnectAsync(nodeId, address, cancellationToken)));
     }
 
     private async Task<LinkConnection> ConnectAsync(string nodeId, Uri address, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(_options.HandshakeTimeoutMs), _time);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(options.HandshakeTimeoutMs), time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         ICarrierConnection? connection = null;
         try
         {
-            connection = await _carrier.ConnectAsync(nodeId, address, linked.Token).ConfigureAwait(false);
-            var (features, tokenReplaced) = await LinkHandshake.OpenAsync(connection, _self, nodeId, linked.Token).ConfigureAwait(false);
+            connection = await carrier.ConnectAsync(nodeId, address, linked.Token).ConfigureAwait(false);
+            var (features, tokenReplaced) = await LinkHandshake.OpenAsync(connection, self, nodeId, linked.Token).ConfigureAwait(false);
             _rejectionLog.OnConnected(nodeId);
-            return new LinkConnection(connection, features, _options, Traffic, _time) { TokenReplaced = tokenReplaced };
+            return new LinkConnection(connection, features, options, Traffic, time) { TokenReplaced = tokenReplaced };
         }
         catch (Exception failure)
         {
@@ -151,14 +132,14 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
                 await connection.DisposeAsync().ConfigureAwait(false);
             }
 
-            if ((failure as LinkRejectedException ?? _carrier.TranslateFailure(nodeId, failure)) is { } rejection)
+            if ((failure as LinkRejectedException ?? carrier.TranslateFailure(nodeId, failure)) is { } rejection)
             {
                 throw LogRejection(nodeId, rejection);
             }
 
             if (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                throw new IOException($"The handshake timed out after {_options.HandshakeTimeoutMs} ms.", failure);
+                throw new IOException($"The handshake timed out after {options.HandshakeTimeoutMs} ms.", failure);
             }
 
             throw;
