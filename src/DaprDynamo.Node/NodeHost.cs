@@ -78,11 +78,8 @@ public static class NodeHost
     }
 
     /// <summary>Returns the current cluster token of a host that <see cref="Build"/> returned; empty if it has none.</summary>
-    public static string ClusterTokenOf(WebApplication host)
-    {
-        ArgumentNullException.ThrowIfNull(host);
-        return host.Services.GetRequiredService<NodeTokens>().Cluster.All is [var own, ..] ? own.Secret : "";
-    }
+    public static string ClusterTokenOf(WebApplication host) =>
+        host.Services.GetRequiredService<NodeTokens>().Cluster.All is [var own, ..] ? own.Secret : "";
 
     /// <summary>Builds the host of a node that is <see cref="InProcessNodeOptions.IsIsolated"/>.</summary>
     internal static WebApplication BuildIsolated(
@@ -207,8 +204,7 @@ public static class NodeHost
         services.AddSingleton<RecordStoreFactory>();
         services.AddSingleton<UpgradePreflight>();
         services.AddSingleton<BoundAddress>();
-        services.AddSingleton<RunningNode>();
-        services.AddHostedService(provider => provider.GetRequiredService<RunningNode>());
+        services.AddHostedSingleton<RunningNode>();
         services.AddHostedService<RestoreMarker>();
         services.AddHealthChecks().AddCheck<RunningNodeHealthCheck>("node", tags: [HealthExtensions.ReadyTag])
             .AddCheck<StoreHealthCheck>("store", tags: [HealthExtensions.ReadyTag])
@@ -222,8 +218,7 @@ public static class NodeHost
         });
         services.AddSingleton<LastBackup>();
         services.AddSingleton<BackupReportEndpoint>();
-        services.AddSingleton<StoreMetrics>();
-        services.AddHostedService(provider => provider.GetRequiredService<StoreMetrics>());
+        services.AddHostedSingleton<StoreMetrics>();
         services.AddSingleton(provider => new RequestStatistics(RequestMeterOf(provider)));
         services.AddSingleton(provider => new ClientUsage(RequestMeterOf(provider)));
         services.AddSingleton<HotSpots>();
@@ -232,8 +227,7 @@ public static class NodeHost
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();
         services.AddSingleton(new EventViews(EventBufferCapacity));
-        services.AddSingleton<RequestRecorder>();
-        services.AddHostedService(provider => provider.GetRequiredService<RequestRecorder>());
+        services.AddHostedSingleton<RequestRecorder>();
         services.AddSingleton<IOperationObserver>(provider => provider.GetRequiredService<RequestRecorder>());
         services.AddSingleton<HttpRequestRecorder>();
         services.AddHostedService<ClusterEventMonitor>();
@@ -262,19 +256,14 @@ public static class NodeHost
         services.AddSingleton<TransactionOutcomeMapper>();
         services.AddSingleton<TransactionHandler>();
         services.AddSingleton<StatsReport>();
-        services.AddSingleton<ProcessMonitor>();
-        services.AddHostedService(provider => provider.GetRequiredService<ProcessMonitor>());
-        services.AddSingleton<LoopMonitor>();
-        services.AddHostedService(provider => provider.GetRequiredService<LoopMonitor>());
+        services.AddHostedSingleton<ProcessMonitor>();
+        services.AddHostedSingleton<LoopMonitor>();
         services.AddSingleton<DiagnosticsReport>();
-        services.AddSingleton<PeerTlsMonitor>();
-        services.AddHostedService(provider => provider.GetRequiredService<PeerTlsMonitor>());
+        services.AddHostedSingleton<PeerTlsMonitor>();
         services.AddSingleton<OkToStopReport>();
-        services.AddSingleton<ProblemReport>();
-        services.AddHostedService(provider => provider.GetRequiredService<ProblemReport>());
+        services.AddHostedSingleton<ProblemReport>();
         services.AddSingleton<PlanReport>();
-        services.AddSingleton<Rebalancing>();
-        services.AddHostedService(provider => provider.GetRequiredService<Rebalancing>());
+        services.AddHostedSingleton<Rebalancing>();
         services.AddSingleton<ReplicaReport>();
         services.AddSingleton<KeysReport>();
         services.AddSingleton<AdminAuditFilter>();
@@ -294,6 +283,12 @@ public static class NodeHost
             static (provider, address) => provider.GetRequiredService<AnonymousAccess>().CheckNonLoopbackAddress(address));
         services.AddCrossOriginGuard(OwnHostNames);
     }
+
+    /// <summary>Adds a hosted service that other services can also depend on.</summary>
+    private static void AddHostedSingleton<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services)
+        where T : class, IHostedService =>
+        services.AddSingleton<T>().AddHostedService(static provider => provider.GetRequiredService<T>());
 
     private static Meter RequestMeterOf(IServiceProvider provider) => NodeMeter.Create(provider, "DaprDynamo.Requests");
 

@@ -1,3 +1,4 @@
+using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Links;
 
 namespace DaprDynamo.Node.Hosting;
@@ -6,21 +7,11 @@ namespace DaprDynamo.Node.Hosting;
 /// Closes the connections from other nodes during shutdown. This happens after the node has left the cluster (if it is configured to
 /// leave), and before Kestrel stops, because Kestrel would wait for these connections to close.
 /// </summary>
-internal sealed class LinkShutdown(LinkServer links) : IHostedLifecycleService
+internal sealed class LinkShutdown(LinkServer links) : HostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken)
+    public override Task StoppingAsync(CancellationToken cancellationToken)
     {
         links.Stop();
         return Task.CompletedTask;
     }
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

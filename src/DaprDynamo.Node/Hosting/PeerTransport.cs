@@ -35,7 +35,7 @@ internal static class PeerTransport
         services.AddSingleton(CreateLinks);
         services.AddSingleton<IReplicaTransport>(static provider => provider.GetRequiredService<PeerLinks>());
         services.AddSingleton<IPeerRequestHandler>(static provider => provider.GetRequiredService<RunningNode>());
-        services.AddSingleton(CreateLinkServer);
+        services.AddSingleton<LinkServer>();
         services.AddSingleton<TcpLinkHandler>();
         services.AddPeerLinks();
         // Register LinkShutdown before RunningNode, so that it is stopped later: the host stops services in reverse order, and a node needs
@@ -204,13 +204,6 @@ internal static class PeerTransport
             () => readiness?.NotReadyReason,
             () => readiness?.OutageReason);
     }
-
-    private static LinkServer CreateLinkServer(IServiceProvider provider) => new(
-        provider.GetRequiredService<IPeerRequestHandler>(),
-        provider.GetRequiredService<LinkIdentity>(),
-        provider.GetRequiredService<TransportOptions>(),
-        provider.GetRequiredService<TimeProvider>(),
-        provider.GetRequiredService<ILogger<LinkServer>>());
 
     private static SidecarReadiness CreateSidecarReadiness(IServiceProvider provider) => new(
         provider.GetRequiredService<DaprSettings>(),

@@ -8,6 +8,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Storage;
 using DaprDynamo.Transport.Links;
 
@@ -30,7 +31,7 @@ internal sealed class RunningNode(
     IOperationObserver observer,
     IContentionObserver contention,
     TimeProvider time,
-    ILoggerFactory loggers) : IHostedLifecycleService, IPeerRequestHandler, IAsyncDisposable
+    ILoggerFactory loggers) : HostedLifecycleService, IPeerRequestHandler, IAsyncDisposable
 {
     // The time limit for stopping the engine. The engine first waits for late acknowledgements and repairs (by default up to 5 s), and then
     // saves its change log (up to 3 s).
@@ -90,7 +91,7 @@ internal sealed class RunningNode(
         }
     }
 
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    public override async Task StartingAsync(CancellationToken cancellationToken)
     {
         access.CheckTokens();
         await preflight.RunAsync(cancellationToken);
@@ -118,22 +119,18 @@ internal sealed class RunningNode(
             options.NodeId, membership.Settings.HandshakeIdentity, options.Storage, Stopwatch.GetElapsedTime(started).TotalMilliseconds);
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     // If the configured port is 0, advertise the real address now that Kestrel has bound a port.
-    public Task StartedAsync(CancellationToken cancellationToken) =>
+    public override Task StartedAsync(CancellationToken cancellationToken) =>
         membership.Address.Port == 0 ? Node.SetAddressAsync(bound.WithBoundPort(membership.Address)) : Task.CompletedTask;
 
     // Leave before the server stops listening, because peers must still fetch this node's data during the leave. A duplicate process has
     // no partitions to hand over, so it stops immediately.
-    public Task StoppingAsync(CancellationToken cancellationToken) =>
+    public override Task StoppingAsync(CancellationToken cancellationToken) =>
         options.LeaveOnShutdown && _node is { HasYielded: false } node ? LeaveAsync(node, cancellationToken) : Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     // Close the engine and the store without observing the cancellation token: even after the host's shutdown timeout, the engine must
     // persist its log of recent key changes before the store closes.
-    public Task StoppedAsync(CancellationToken cancellationToken) => CloseAsync();
+    public override Task StoppedAsync(CancellationToken cancellationToken) => CloseAsync();
 
     // Close the engine and the store on disposal as well as on stop, because a host whose start failed is disposed without having been
     // stopped.

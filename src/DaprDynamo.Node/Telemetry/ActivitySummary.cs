@@ -1,5 +1,6 @@
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Startup;
 using Serilog.Core;
 using Serilog.Events;
 
@@ -11,7 +12,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// </summary>
 internal sealed class ActivitySummary(
     RequestStatistics statistics, StoreMetrics store, RunningNode running, TimeProvider time, Serilog.ILogger logger)
-    : IHostedLifecycleService, IPeriodicService, IDisposable
+    : HostedLifecycleService, IPeriodicService, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -25,23 +26,15 @@ internal sealed class ActivitySummary(
 
     public Action? OnPassCompleted { get; set; }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken)
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
         _intervalStartedAt = time.GetTimestamp();
         _timer = time.CreateTimer(_ => RunPass(), state: null, Interval, Interval);
         return Task.CompletedTask;
     }
 
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     // Log the final summary here, because the server has finished its last request by now.
-    public Task StoppedAsync(CancellationToken cancellationToken)
+    public override Task StoppedAsync(CancellationToken cancellationToken)
     {
         Dispose();
         LogSummary();

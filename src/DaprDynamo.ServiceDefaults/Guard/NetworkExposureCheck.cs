@@ -1,7 +1,7 @@
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 
 namespace DaprDynamo.ServiceDefaults.Guard;
 
@@ -10,7 +10,7 @@ public static class NetworkExposureCheck
 {
     /// <summary>Adds the check, and the <see cref="ListenAddresses"/>.</summary>
     /// <param name="validate">
-    /// Receives the first non-loopback address, and throws <see cref="Startup.StartupFailureException"/> to prevent the start.
+    /// Receives the first non-loopback address, and throws <see cref="StartupFailureException"/> to prevent the start.
     /// </param>
     public static IServiceCollection AddNetworkExposureCheck(this IServiceCollection services, Action<IServiceProvider, string> validate)
     {
@@ -18,9 +18,9 @@ public static class NetworkExposureCheck
         return services.AddHostedService(provider => new Check(provider, validate));
     }
 
-    private sealed class Check(IServiceProvider provider, Action<IServiceProvider, string> validate) : IHostedLifecycleService
+    private sealed class Check(IServiceProvider provider, Action<IServiceProvider, string> validate) : HostedLifecycleService
     {
-        public Task StartingAsync(CancellationToken cancellationToken)
+        public override Task StartingAsync(CancellationToken cancellationToken)
         {
             if (provider.GetRequiredService<ListenAddresses>().FirstNonLoopback is { } open)
             {
@@ -29,15 +29,5 @@ public static class NetworkExposureCheck
 
             return Task.CompletedTask;
         }
-
-        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
