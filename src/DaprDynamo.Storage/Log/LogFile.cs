@@ -45,18 +45,8 @@ internal sealed class LogFile : ILogFile
     public byte[] Read()
     {
         var bytes = new byte[SizeBytes];
-        var read = 0;
-        while (read < bytes.Length)
-        {
-            var count = RandomAccess.Read(_handle, bytes.AsSpan(read), read);
-            if (count == 0)
-            {
-                break;
-            }
-
-            read += count;
-        }
-
+        _file.Position = 0;
+        var read = _file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         return bytes[..read];
     }
 

@@ -20,14 +20,17 @@ public sealed record PeerTls
     public bool IsTlsRequired { get; init; }
 
     /// <summary>Creates the policy for validating one peer's certificate; null for the system default.</summary>
-    public X509ChainPolicy? NewChainPolicy()
+    public X509ChainPolicy? NewChainPolicy() => CreateChainPolicy(TrustedAuthorities());
+
+    /// <summary>Creates a policy that trusts only <paramref name="authorities"/>; null for the system default if they are null.</summary>
+    internal static X509ChainPolicy? CreateChainPolicy(X509Certificate2Collection? authorities)
     {
-        if (TrustedAuthorities() is not { } authorities)
+        if (authorities is null)
         {
             return null;
         }
 
-        // Trust only the configured CAs. Skip revocation checks, because private CAs rarely publish revocation lists.
+        // Skip revocation checks, because private CAs rarely publish revocation lists. Consul's own clients skip them too.
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.AddRange(authorities);
         return policy;

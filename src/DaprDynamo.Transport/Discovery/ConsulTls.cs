@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using DaprDynamo.Transport.Carriers;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Transport.Discovery;
@@ -61,15 +62,7 @@ internal sealed record ConsulTls(SslClientAuthenticationOptions Options, string?
         var authorities = variables.LoadFromPathVariable(CaFileVariable, static file => LoadCertificates([file]))
             ?? variables.LoadFromPathVariable(
                 CaPathVariable, static path => LoadCertificates(Directory.GetFiles(path, "*", SearchOption.AllDirectories)));
-        if (authorities is null)
-        {
-            return null;
-        }
-
-        // Trust only the configured CAs, and skip revocation checks, as Consul's own clients do.
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(authorities);
-        return policy;
+        return PeerTls.CreateChainPolicy(authorities);
     }
 
     private static SslStreamCertificateContext? ReadClientCertificate(ConsulVariables variables)

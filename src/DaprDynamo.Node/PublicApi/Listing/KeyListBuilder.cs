@@ -136,7 +136,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         if (page.Coverage is { } coverage)
         {
             // Reading the page may itself have revealed a loss, and no later page may follow to report it.
-            coverage.AddRecount(await pages.CountHintsAsync(pages.NewDeadline(), cancellationToken));
+            coverage.AddRecount(await pages.CountHintsAsync(admission.NewDeadline(), cancellationToken));
             writer.WritePropertyName("coverage");
             var response = coverage.ToResponse() with { IsNodeBusy = admission.IsBusy };
             JsonSerializer.Serialize(writer, response, ApiJson.Context.ReplicaCoverageResponse);

@@ -18,8 +18,6 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 /// </summary>
 internal sealed class ListPageReader(NodeOptions options, RunningNode running, TimeProvider time)
 {
-    internal Deadline NewDeadline() => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
-
     /// <summary>Counts the members' hints and lost records, within a quarter of the remaining time.</summary>
     internal Task<PendingHintCount> CountHintsAsync(Deadline deadline, CancellationToken cancellationToken) =>
         running.Node.Keys.CountHintsAsync(Deadline.After(deadline.Remaining(time) / 4, time), cancellationToken);

@@ -190,7 +190,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),
         OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "A node's disk is full."),
-        OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
+        OperationStatus.Failed => Problem.Internal,
         _ => new(504, ProblemTypes.QuorumNotReached,
             $"The delete of one key failed. {QuorumFailure.Of(key, consistency.IsStrong, result, running).Reason}"),
     };

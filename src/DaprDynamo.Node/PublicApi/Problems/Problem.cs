@@ -182,6 +182,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         RetryAfterSeconds = 10,
     };
 
+    internal static Problem Internal { get; } = new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID.");
+
     internal static Problem DiskFull { get; } =
         new(507, ProblemTypes.StoreFull, "The node's disk is full. Free some space, and try again.");
 

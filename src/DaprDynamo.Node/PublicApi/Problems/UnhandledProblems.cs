@@ -15,7 +15,7 @@ internal static class UnhandledProblems
         {
             BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => Problem.ValueTooLarge,
             BadHttpRequestException rejected => new Problem(rejected.StatusCode, ProblemTypes.BadRequest, rejected.Message),
-            _ => new Problem(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
+            _ => Problem.Internal,
         });
         app.Use(DescribeEmptyErrorAsync);
     }

@@ -170,7 +170,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
             ProblemTypes.TooManySiblings,
             "The key has too many siblings (concurrent values). "
             + "Read the key, merge its values, and PUT the result with the clock from that read."),
-        _ => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
+        _ => Problem.Internal,
     };
 
     private Problem AlreadyExists(KeyOperation operation, OperationResult result) =>
