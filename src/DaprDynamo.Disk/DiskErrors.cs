@@ -41,6 +41,10 @@ public static class DiskErrors
     /// <summary>Whether an exception is one of those with which .NET reports a failed file operation.</summary>
     public static bool IsFileError(Exception error) => error is IOException or UnauthorizedAccessException;
 
+    /// <summary>Recognizes the Unix error EFBIG, as on FAT32 at 4 GiB. .NET reports it as an invalid argument, without its code.</summary>
+    public static bool IsFileTooLarge(Exception error) =>
+        error is ArgumentOutOfRangeException && error.Message.Contains("too large for the file system", StringComparison.Ordinal);
+
     /// <summary>Whether a signal interrupted the call (EINTR), so that it should be retried.</summary>
     internal static bool IsInterrupted(int error) => error == ErrnoInterrupted;
 

@@ -1,6 +1,6 @@
 using DaprDynamo.Backup.Entries;
-using DaprDynamo.Backup.Files;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.Backup.Consistency;
 
@@ -31,7 +31,7 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     internal bool HasChanges => _buffer.Count > 0 || _changeRuns.Count > 0;
 
     /// <summary>Returns whether a file could not be written.</summary>
-    internal static bool IsFileFailure(Exception failure) => failure is IOException || StorageFailure.IsFileTooLarge(failure);
+    internal static bool IsFileFailure(Exception failure) => failure is IOException || DiskErrors.IsFileTooLarge(failure);
 
     /// <param name="entries">The next entries of the scan, in order.</param>
     internal void AddScanned(IEnumerable<Entry> entries) => _scan.Append(entries);
