@@ -1,3 +1,4 @@
+using System.Globalization;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
@@ -5,8 +6,8 @@ using DaprDynamo.Node.PublicApi.Requests;
 namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>
-/// Makes a route outside the key API reject what it would not honor: a body, an unknown query parameter, or an empty number or flag, such
-/// as <c>force=</c> from an unset shell variable. The generated endpoints would silently continue without them.
+/// Makes a route outside the key API reject what it would not honor: a body, an unknown query parameter, or an invalid number or flag,
+/// such as <c>force=</c> from an unset shell variable. The generated endpoints would continue without them, or not name the parameter.
 /// </summary>
 internal static class RouteOptionFilter
 {
@@ -20,9 +21,9 @@ internal static class RouteOptionFilter
     {
         var parameters = endpoint.MethodInfo.GetParameters()
             .Select(static each => (Name: each.Name!, Type: Nullable.GetUnderlyingType(each.ParameterType) ?? each.ParameterType)).ToList();
-        string[] primitives = [.. parameters.Where(static each => each.Type.IsPrimitive).Select(static each => each.Name)];
+        var primitives = parameters.FindAll(static each => each.Type.IsPrimitive);
         var texts = parameters.Where(static each => each.Type == typeof(string)).Select(static each => each.Name);
-        string[] names = [.. primitives, .. texts, .. furtherNames];
+        string[] names = [.. primitives.Select(static each => each.Name), .. texts, .. furtherNames];
         var bodies = endpoint.ApplicationServices.GetRequiredService<RequestBodyReader>();
         return async context =>
         {
@@ -33,7 +34,7 @@ internal static class RouteOptionFilter
         };
     }
 
-    private static Problem? CheckQuery(HttpRequest request, string[] names, string[] primitives)
+    private static Problem? CheckQuery(HttpRequest request, string[] names, List<(string Name, Type Type)> primitives)
     {
         var valid = names.Where(name => !request.RouteValues.ContainsKey(name));
         var unknown = request.Query.Keys.Except(valid.Append(OptionValidator.CacheBuster), StringComparer.OrdinalIgnoreCase);
@@ -47,8 +48,18 @@ internal static class RouteOptionFilter
             return Problem.BadRequest($"'{repeated}' is repeated.");
         }
 
-        return Array.Find(primitives, name => request.Query[name].Contains("")) is { } empty
-            ? Problem.BadRequest($"'{empty}' is empty.")
-            : null;
+        return primitives.Select(each => CheckValue(each.Name, each.Type, request.Query[each.Name])).OfType<Problem>().FirstOrDefault();
+    }
+
+    private static Problem? CheckValue(string name, Type type, string? text)
+    {
+        var (isValid, expected) = Type.GetTypeCode(type) switch
+        {
+            TypeCode.Boolean => (bool.TryParse(text, out _), "true or false"),
+            TypeCode.Int32 => (int.TryParse(text, CultureInfo.InvariantCulture, out _), "a whole number of 32 bits"),
+            TypeCode.Int64 => (long.TryParse(text, CultureInfo.InvariantCulture, out _), "a whole number of 64 bits"),
+            _ => (double.TryParse(text, CultureInfo.InvariantCulture, out _), "a number"),
+        };
+        return text is null || isValid ? null : Problem.BadRequest($"'{name}' must be {expected}.");
     }
 }
