@@ -126,25 +126,26 @@ public sealed class ChartUpgradeTests
         Assert.True(confirmed.ExitCode == 0, confirmed.Output);
     }
 
-    [Fact]
-    public async Task Values_of_the_README_add_the_CA_then_certificates_and_then_require_TLS()
+    [Theory]
+    [InlineData(null, "++")]
+    [InlineData("nodes.env=null", "+-")]
+    [InlineData("nodes.settings.PeerTlsOnly=false", "++false")]
+    [InlineData("nodes.settings.PeerTlsOnly=true", "++true")]
+    public async Task Values_of_the_README_give_TLS_to_a_new_installation_or_in_three_rounds(string? change, string expected)
     {
         using var folder = new TempFolder();
-        List<string> options = ["--kube-version", "1.35"];
-        var rounds = new List<string>();
-        string[] settings = ["Dynamo__PeerAuthority", "Kestrel__Endpoints__Peer__Certificate__Path"];
-        var blocks = MarkdownPage.At("dapr/kubernetes/README.md").Blocks;
-        foreach (var (index, block) in blocks.Where(block => block.Code.Contains("Peer", StringComparison.Ordinal)).Index())
-        {
-            options.AddRange("--values", Path.Combine(folder.Path, $"{index}.yaml"));
-            await File.WriteAllTextAsync(options[^1], block.Code);
-            var chart = await RenderedChart.RenderWithOptionsAsync([.. options]);
-            var pod = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0");
-            var presence = string.Concat(settings.Select(setting => pod.Environment.ContainsKey(setting) ? '+' : '-'));
-            rounds.Add(presence + pod.Environment.GetValueOrDefault("Dynamo__PeerTlsOnly"));
-        }
+        var values = Path.Combine(folder.Path, "values.yaml");
+        var example = MarkdownPage.At("dapr/kubernetes/README.md").Blocks
+            .Single(block => block.Code.Contains("Peer", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(values, example.Code);
+        string[] changes = change is null ? [] : ["--set", change];
 
-        Assert.Equal(["+-", "++false", "++true"], rounds);
+        var chart = await RenderedChart.RenderWithOptionsAsync(["--kube-version", "1.35", "--values", values, .. changes]);
+
+        var pod = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0");
+        string[] settings = ["Dynamo__PeerAuthority", "Kestrel__Endpoints__Peer__Certificate__Path"];
+        var presence = string.Concat(settings.Select(setting => pod.Environment.ContainsKey(setting) ? '+' : '-'));
+        Assert.Equal(expected, presence + pod.Environment.GetValueOrDefault("Dynamo__PeerTlsOnly"));
     }
 
     [Fact]
