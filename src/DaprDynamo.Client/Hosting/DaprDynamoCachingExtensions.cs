@@ -2,6 +2,7 @@ using System.Reflection;
 using DaprDynamo.Client.Caching;
 using DaprDynamo.Client.Keys;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.Infrastructure;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
@@ -72,8 +73,8 @@ public static class DaprDynamoCachingExtensions
 
     /// <summary>
     /// Stores the data-protection keys in the cluster, without an expiry, so that all instances of an application can read each other's
-    /// cookies. Give the instances the same name with <c>SetApplicationName</c>. Also register a client, for example with
-    /// <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
+    /// cookies. Without <c>SetApplicationName</c>, the host's <c>ApplicationName</c> identifies the application. Also register a client,
+    /// for example with <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
     /// Anyone who can read the store can forge cookies with these keys, so encrypt the keys with <c>ProtectKeysWithCertificate</c>. If most
@@ -94,6 +95,9 @@ public static class DaprDynamoCachingExtensions
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(
                 options => options.XmlRepository = new KeyRingRepository(ResolveClient(provider, clientKey), storeKey)));
+
+        // ASP.NET Core would identify the application by its folder, which is the same in most containers.
+        builder.Services.AddSingleton<IApplicationDiscriminator>(static provider => new NamedApplication(ApplicationNameOf(provider)));
         return builder;
     }
 
@@ -106,11 +110,15 @@ public static class DaprDynamoCachingExtensions
     private static DaprDynamoCache CreateCache(IServiceProvider provider, string name)
     {
         var options = provider.GetRequiredService<IOptionsMonitor<DaprDynamoCacheOptions>>().Get(name);
-        var application = provider.GetService<IHostEnvironment>()?.ApplicationName ?? Assembly.GetEntryAssembly()?.GetName().Name ?? "";
-        var prefix = options.KeyPrefix ?? CacheKeys.DefaultPrefixOf(application, name);
+        var prefix = options.KeyPrefix ?? CacheKeys.DefaultPrefixOf(ApplicationNameOf(provider), name);
         return new(ResolveClient(provider, options.ClientKey), prefix, provider.GetRequiredService<TimeProvider>());
     }
 
+    private static string ApplicationNameOf(IServiceProvider provider) =>
+        provider.GetService<IHostEnvironment>()?.ApplicationName ?? Assembly.GetEntryAssembly()?.GetName().Name ?? "";
+
     private static DaprDynamoClient ResolveClient(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<DaprDynamoClient>() : provider.GetRequiredKeyedService<DaprDynamoClient>(key);
+
+    private sealed record NamedApplication(string Discriminator) : IApplicationDiscriminator;
 }

@@ -1,9 +1,12 @@
+using System.Security.Cryptography;
 using System.Xml.Linq;
 using DaprDynamo.Client;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -20,6 +23,25 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
         Assert.Equal("ann", Protector().Unprotect(cookie));
 
         IDataProtector Protector() => Instance("cookies").GetRequiredService<IDataProtectionProvider>().CreateProtector("test");
+    }
+
+    [Fact]
+    public void Applications_in_the_same_folder_do_not_accept_each_others_data()
+    {
+        var cookie = ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo()).Protect("ann");
+
+        Assert.Equal("ann", ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo()).Unprotect(cookie));
+        Assert.Throws<CryptographicException>(
+            () => ProtectorOf("Admin", static protection => protection.PersistKeysToDaprDynamo()).Unprotect(cookie));
+    }
+
+    [Fact]
+    public void Explicit_application_name_wins_in_either_order()
+    {
+        var before = ProtectorOf("Shop", static protection => protection.SetApplicationName("/app/").PersistKeysToDaprDynamo());
+        var after = ProtectorOf("Admin", static protection => protection.PersistKeysToDaprDynamo().SetApplicationName("/app/"));
+
+        Assert.Equal("ann", after.Unprotect(before.Protect("ann")));
     }
 
     [Fact]
@@ -47,6 +69,13 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
         Assert.Throws<DaprDynamoException>(() => Repository("taken").StoreElement(new XElement("key"), "name"));
 
         Assert.Equal(5, (await client.GetAsync<int>("taken")).Value);
+    }
+
+    private IDataProtector ProtectorOf(string application, Action<IDataProtectionBuilder> configure)
+    {
+        var host = new HostingEnvironment { ApplicationName = application, ContentRootPath = "/app/" };
+        return store.Application(services => configure(services.AddSingleton<IHostEnvironment>(host).AddDataProtection()))
+            .GetDataProtector("test");
     }
 
     private IXmlRepository Repository(string storeKey) =>
