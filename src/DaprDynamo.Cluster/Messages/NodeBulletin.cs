@@ -18,5 +18,5 @@ public sealed record NodeBulletin(ReportedBackup? LastBackup, bool IsLowOnSpace,
 /// <summary>A client's report of a complete backup.</summary>
 /// <param name="StartedAtMs">When the backup began, in milliseconds since 1970.</param>
 /// <param name="Sequence">Orders the reports. The highest wins, so that a start time from a wrong clock lasts only until the next.</param>
-/// <param name="IntervalSeconds">The time between two moments of a continuous backup; 0 for any other.</param>
+/// <param name="IntervalSeconds">The time between two moments of the continuous backup; 0 if none is expected.</param>
 public sealed record ReportedBackup(long StartedAtMs, long Sequence, long IntervalSeconds);

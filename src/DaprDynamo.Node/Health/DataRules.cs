@@ -28,7 +28,7 @@ internal static class DataRules
     private static readonly RemedyStep[] StalledFollowerSteps =
     [
         new("Read the output of the continuous backup, and restart it if it has ended."),
-        Run("If you have stopped it for good, run {0}. The cluster then expects no further moments.", "backup FOLDER"),
+        Run("If you have stopped it for good, run {0}.", "backup FOLDER --forget-follower"),
     ];
 
     internal static IEnumerable<ClusterProblem> List(NodeFacts facts)

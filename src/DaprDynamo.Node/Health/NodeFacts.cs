@@ -27,7 +27,7 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     /// <summary>Null if no backup has been reported to any member.</summary>
     internal TimeSpan? BackupAge { get; init; }
 
-    /// <summary>Null unless the last backup is continuous.</summary>
+    /// <summary>Null unless a continuous backup is expected.</summary>
     internal TimeSpan? BackupInterval { get; init; }
 
     /// <summary>Zero if backups may have any age.</summary>

@@ -20,9 +20,9 @@ internal sealed class BackupReportEndpoint(LastBackup lastBackup, TimeProvider t
             .WithName("reportBackup").Produces(StatusCodes.Status204NoContent).Produces(StatusCodes.Status400BadRequest)
             .Produces(StatusCodes.Status403Forbidden).Produces(StatusCodes.Status507InsufficientStorage)
             .WithSummary("Report a complete backup of all keys, for monitoring. 'ageSeconds' is the time since it began, and "
-                + "'intervalSeconds' the time between two moments of a continuous backup");
+                + "'intervalSeconds' the time between two moments of a continuous backup, which is expected until a report gives 0");
 
-    private async Task<IResult> HandleAsync(HttpContext context, int? ageSeconds = null, int intervalSeconds = 0)
+    private async Task<IResult> HandleAsync(HttpContext context, int? ageSeconds = null, int? intervalSeconds = null)
     {
         // A caller who could not have made the backup must not silence its alert.
         if (context.GetRights().CheckPrefix(KeyRight.Read, prefix: null) is { } denial)

@@ -23,7 +23,7 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     /// <summary>Null if no backup has been reported, or the time has not been loaded yet.</summary>
     internal DateTimeOffset? StartedAt => ReadLatest() is { } backup ? DateTimeOffset.FromUnixTimeMilliseconds(backup.StartedAtMs) : null;
 
-    /// <summary>The time between two moments, if the last backup is continuous.</summary>
+    /// <summary>The time between two moments of the continuous backup; null if none is expected.</summary>
     internal TimeSpan? Interval => ReadLatest() is { IntervalSeconds: > 0 } backup ? TimeSpan.FromSeconds(backup.IntervalSeconds) : null;
 
     /// <summary>Returns the latest report that this node or a responding peer knows; null if there is none.</summary>
@@ -57,11 +57,13 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     }
 
     /// <summary>Replaces the time, even with an earlier one, so that a time from a wrong clock does not last.</summary>
+    /// <param name="intervalSeconds">Null keeps the interval, so that a nightly backup does not hide a follower that has died.</param>
     /// <exception cref="StoreException">The time could not be stored yet. It is reported and shared nevertheless.</exception>
-    internal Task RecordAsync(DateTimeOffset startedAt, long intervalSeconds)
+    internal Task RecordAsync(DateTimeOffset startedAt, long? intervalSeconds)
     {
-        var sequence = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (ReadLatest()?.Sequence ?? 0) + 1);
-        AdoptIfLater(new(startedAt.ToUnixTimeMilliseconds(), sequence, intervalSeconds));
+        var previous = ReadLatest();
+        var sequence = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (previous?.Sequence ?? 0) + 1);
+        AdoptIfLater(new(startedAt.ToUnixTimeMilliseconds(), sequence, intervalSeconds ?? previous?.IntervalSeconds ?? 0));
         return StoreAsync(_latest!);
     }
 

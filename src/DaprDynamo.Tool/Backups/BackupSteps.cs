@@ -36,6 +36,8 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     /// <inheritdoc cref="BackupJob.OutputFolder"/>
     internal string? OutputFolder { get; init; }
 
+    internal required BackupReporter Reporter { get; init; }
+
     /// <summary>Writes a file or a pipe.</summary>
     internal async Task<BackupOutcome> WriteToPathAsync(string path)
     {
@@ -71,7 +73,7 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
 
     private async Task ReportIfCompleteAsync(BackupInfo backup)
     {
-        if (await cluster.Backups.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } note)
+        if (await Reporter.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } note)
         {
             await run.Terminal.WriteMessageAsync(note);
         }

@@ -11,8 +11,8 @@ internal sealed record BackupReporter(HttpClient Http, IReadOnlyList<Uri> Addres
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The time between two moments of a continuous backup, after which the cluster expects the next report.</summary>
-    internal TimeSpan Interval { get; init; }
+    /// <summary>The time after which the cluster expects a follower's next report; zero for no follower, and null for no change.</summary>
+    internal TimeSpan? Interval { get; init; }
 
     /// <summary>Reports a complete backup of all keys. A failure fails no command, because the alert errs on the safe side.</summary>
     /// <param name="age">The time since the cluster had the backup's state.</param>
@@ -49,8 +49,8 @@ internal sealed record BackupReporter(HttpClient Http, IReadOnlyList<Uri> Addres
 
     private async Task<string?> SendAsync(Uri address, string clusterId, TimeSpan age, CancellationToken cancellationToken)
     {
-        var query = $"ageSeconds={Math.Max(0, (int)age.TotalSeconds)}&intervalSeconds={(int)Math.Ceiling(Interval.TotalSeconds)}";
-        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?{query}";
+        var interval = Interval is { TotalSeconds: var seconds } ? $"&intervalSeconds={(int)Math.Ceiling(seconds)}" : "";
+        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?ageSeconds={Math.Max(0, (int)age.TotalSeconds)}{interval}";
         using var request = new HttpRequestMessage(HttpMethod.Post, url);
         request.Headers.Authorization = string.IsNullOrEmpty(ApiToken) ? null : new("Bearer", ApiToken);
         request.Headers.Add(KeyApi.ClusterIdHeader, Uri.EscapeDataString(clusterId));

@@ -41,14 +41,21 @@ internal static class BackupCommand
             HelpName = "count",
         }.InRange(1);
         var follow = new FollowArguments();
+        var forgetFollower = new Option<bool>("--forget-follower")
+        {
+            Description = "Tell the cluster that its continuous backup has ended for good, so that it no longer reports it as late.",
+        };
         var transfer = new TransferArguments();
         var s3 = new S3Arguments();
         var command = new Command("backup", "Writes the keys of one moment to a compressed file while the cluster keeps serving.")
         {
             file, prefix, consistent, allowDegraded, allowInconsistent, keep, follow.Follow, follow.Interval, follow.FullEvery,
-            transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
+            forgetFollower, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
         };
         command.RejectTogether(consistent, allowInconsistent, "Use either --consistent, which is the default, or --allow-inconsistent.");
+        command.RejectIf(
+            result => result.WasSpecified(forgetFollower) && (result.WasSpecified(follow.Follow) || result.WasSpecified(prefix)),
+            "--forget-follower needs a single backup of all keys. Remove --follow and --prefix.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
@@ -78,6 +85,7 @@ internal static class BackupCommand
             {
                 AcceptsInconsistency = run.ValueOf(allowInconsistent),
                 OutputFolder = FindOutputFolder(path, store),
+                Reporter = cluster.Backups with { Interval = run.ValueOf(forgetFollower) ? TimeSpan.Zero : null },
             };
             var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
             await PrintAsync(run, outcome);
@@ -89,6 +97,11 @@ internal static class BackupCommand
     {
         var log = new FollowLog(run, cluster.Backups with { Interval = options.Interval });
         options = options with { Source = options.Source with { OnRetry = log.ReportObstacle } };
+        if (options.Source.Prefix is { Length: > 0 })
+        {
+            await log.NoteAsync("Note: the cluster monitors only backups of all keys, so it will not report if this one stalls.");
+        }
+
         var followed = await FollowedCluster.FindAsync(cluster.Keys, options, run.Stopping);
         if (await new BackupFollower(followed, store, options, log, run.Stopping).RunAsync() is { } failure)
         {

@@ -60,6 +60,39 @@ public sealed class LastBackupTests
     }
 
     [Fact]
+    public async Task Cluster_expects_a_follower_until_it_is_told_to_forget_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[1].Address.ToString()));
+        var lastBackup = cluster[1].Host.Services.GetRequiredService<LastBackup>();
+        await lastBackup.RecordAsync(DateTimeOffset.UtcNow.AddHours(-2), intervalSeconds: 60);
+
+        (await tool.RunAsync("backup", tool.Folder)).ShouldSucceed();
+        var afterNightlyBackup = lastBackup.Interval;
+        Assert.Equal(TimeSpan.FromMinutes(1), afterNightlyBackup);
+
+        (await tool.RunAsync("backup", tool.Folder, "--forget-follower")).ShouldSucceed();
+        Assert.Null(lastBackup.Interval);
+    }
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("1.5")]
+    [InlineData("99999999999")]
+    [InlineData("-1")]
+    public async Task Report_with_an_invalid_interval_is_rejected_by_name(string interval)
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+
+        var url = new Uri($"/backups?ageSeconds=1&intervalSeconds={interval}", UriKind.Relative);
+        using var response = await cluster[1].Http.PostAsync(url, null);
+
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("intervalSeconds", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Null(await ReadTimeAsync(cluster[1]));
+    }
+
+    [Fact]
     [Trait("Tier", "Second")]
     public async Task Report_goes_to_the_next_address_if_a_node_is_gone()
     {
