@@ -46,7 +46,7 @@ internal sealed class EchoApp : IServiceMethodProvider<EchoApp>, IAsyncDisposabl
     /// <summary>The request headers of the most recent stream.</summary>
     internal Metadata LastRequestHeaders { get; private set; } = [];
 
-    /// <summary>The number of open streams.</summary>
+    /// <summary>The number of streams that were opened, and have not been aborted.</summary>
     internal int OpenStreams => Volatile.Read(ref _openStreams);
 
     internal static async Task<EchoApp> StartAsync()
@@ -68,7 +68,21 @@ internal sealed class EchoApp : IServiceMethodProvider<EchoApp>, IAsyncDisposabl
     {
         LastRequestHeaders = call.RequestHeaders;
         Interlocked.Increment(ref _openStreams);
-        using var registration = call.CancellationToken.Register(() => Interlocked.Decrement(ref _openStreams));
+        try
+        {
+            await EchoMessagesAsync(requests, responses, call);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            // The call's token is no signal of this, because a reset can end the call before it cancels the token.
+            Interlocked.Decrement(ref _openStreams);
+            throw;
+        }
+    }
+
+    private static async Task EchoMessagesAsync(
+        IAsyncStreamReader<string> requests, IServerStreamWriter<string> responses, ServerCallContext call)
+    {
         await call.WriteResponseHeadersAsync([new("opened-by", "echo")]);
         await foreach (var message in requests.ReadAllAsync(call.CancellationToken))
         {
