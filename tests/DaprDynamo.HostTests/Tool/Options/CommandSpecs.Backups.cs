@@ -18,6 +18,7 @@ internal static partial class CommandSpecs
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
             ["--keep"] = FaultFlag with { Value = _ => "1" },
             ["--follow"] = Flag(_ => false),
+            ["--forget-follower"] = Flag(_ => false),
             ["--interval"] = UnusedOption("10s"),
             ["--full-every"] = UnusedOption("1h"),
             ["--s3-endpoint"] = UnusedOption("http://127.0.0.1:1"),
@@ -37,7 +38,11 @@ internal static partial class CommandSpecs
         })
     {
         Exclusive = [["--consistent", "--allow-inconsistent"]],
-        NeedServer = ["--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key", "--follow", "--interval", "--full-every"],
+        NeedServer =
+        [
+            "--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key",
+            "--follow", "--interval", "--full-every", "--forget-follower",
+        ],
     };
 
     private static CommandSpec Verify() => new(
