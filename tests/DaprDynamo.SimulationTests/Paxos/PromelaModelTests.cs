@@ -78,7 +78,7 @@ public class PromelaModelTests
         async Task<string> RunAsync(string program, string[] arguments)
         {
             await using var process = ChildProcess.StartProgram(Path.GetFileName(program), program, arguments, folder.Path);
-            Assert.True(await process.WaitForExitAsync() == 0, $"{process.Output}");
+            Assert.True(await process.WaitForExitAsync(TestTimeout.LongWork) == 0, $"{process.Output}");
             return $"{process.Output}";
         }
     }
