@@ -70,7 +70,10 @@ public static class ReleasedBuilds
 
         // A newer SDK may warn about the old code, and the machine may lack the runtime that it targets.
         string[] options = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major", "--disable-build-servers"];
-        await RunAsync("dotnet", ["publish", Path.Combine(source, "src", project), "--output", output, .. options], work);
+
+        // The portal of 0.7.0 brings its own runtime, because its hub refuses every call on .NET 11.
+        string[] runtime = project == "DaprDynamo.Portal" ? ["--self-contained"] : [];
+        await RunAsync("dotnet", ["publish", Path.Combine(source, "src", project), "--output", output, .. options, .. runtime], work);
     }
 
     private static async Task RunAsync(string program, string[] arguments, TempFolder folder)
