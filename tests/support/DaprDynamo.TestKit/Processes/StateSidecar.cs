@@ -55,14 +55,14 @@ public sealed class StateSidecar : IAsyncDisposable
 
     public Uri GrpcAddress { get; }
 
-    /// <summary>Returns the text of a component file.</summary>
+    /// <summary>Returns the text of a component file. Dapr's own timeout of five seconds is too short for a busy machine.</summary>
     /// <param name="type">The type, such as <c>state.daprdynamo</c>.</param>
     /// <param name="metadata">The entries of <c>spec.metadata</c> in YAML's flow style, separated by commas.</param>
     public static string Component(string name, string type, string metadata, string version = "v1") => $$"""
         apiVersion: dapr.io/v1alpha1
         kind: Component
         metadata: {name: {{name}}}
-        spec: {type: {{type}}, version: {{version}}, metadata: [{{metadata}}]}
+        spec: {type: {{type}}, version: {{version}}, initTimeout: 50s, metadata: [{{metadata}}]}
         """;
 
     /// <summary>Starts a sidecar, and waits until it has initialized its components.</summary>
