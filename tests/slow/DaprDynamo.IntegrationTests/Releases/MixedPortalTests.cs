@@ -46,7 +46,10 @@ public sealed class MixedPortalTests
         var node = cluster.Nodes[0].Address;
         await CreateAsync(cluster.Http, node);
         string[] arguments = [$"--Portal:Nodes:0={node}"];
-        await using var portal = await PortalProcess.StartAsync(cluster.Http, arguments, environment: null, portalAssembly);
+
+        // The kit's startup hook does not load on an older runtime, and a portal with one node never hedges.
+        var withoutHook = new Dictionary<string, string> { ["DOTNET_STARTUP_HOOKS"] = "" };
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, arguments, withoutHook, portalAssembly);
 
         using var hub = new ClientWebSocket();
         await hub.ConnectAsync(new Uri($"ws://{portal.Address.Authority}{ClusterHubEndpoint.Path}"), CancellationToken.None);
