@@ -28,7 +28,7 @@ public sealed class DaprBackupTests(ITestOutputHelper output) : IDisposable
         {
             await using var app = await dapr.StartApplicationAsync(WorkflowApi.Command(), isPacked: isPacked);
             await app.StartWorkflowAsync(Ids[0], StepCount, Workflow);
-            Assert.All(await Task.WhenAll(Ids[1..].Select(id => app.TryStartAsync(id, StepCount, Workflow))), Assert.Null);
+            await app.StartAllAsync(Ids[1..], StepCount, Workflow);
 
             // A packed instance needs a transaction only to add a segment, so wait until the instances begin to do that.
             var length = 0;

@@ -90,7 +90,7 @@ public sealed class DaprRestoreTests : IDisposable
 
         await _app.SendAsync("suspended/pause");
         await _app.WaitForAsync("suspended", "SUSPENDED");
-        Assert.All(await Task.WhenAll(Busy.Select(id => TryStartAsync(id, "steps"))), static error => Assert.True(error is null, error));
+        await _app.StartAllAsync(Busy, new { For = "steps", Gate }, "WaitingWorkflow");
 
         // A frozen application leaves the event and the start in their inboxes. The request to start never gets a response.
         _app.App.Freeze();

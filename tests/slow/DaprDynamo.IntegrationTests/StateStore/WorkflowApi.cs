@@ -44,6 +44,23 @@ internal static class WorkflowApi
     internal static Task<string?> TryStartAsync(this DaprApplication app, string id, object input, string name = "GrowingWorkflow") =>
         app.TrySendAsync($"{name}/start?instanceID={id}", input);
 
+    /// <summary>
+    /// Starts many workflows at once. Dapr responds only when a workflow has had its first turn, which competes with the turns of all
+    /// others, so the timeout applies between two responses.
+    /// </summary>
+    internal static async Task StartAllAsync(this DaprApplication app, IEnumerable<string> ids, object input, string name)
+    {
+        using var http = new HttpClient { Timeout = TestTimeout.LongWork };
+        var starts = ids.Select(async id =>
+        {
+            using var response = await http.PostAsJsonAsync(UrlOf(app, $"{name}/start?instanceID={id}"), input);
+            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        }).ToList();
+        var all = Task.WhenAll(starts);
+        await Poll.UntilAsync(() => all.IsCompleted, app.Output, progress: () => starts.Count(static start => start.IsCompleted));
+        await all;
+    }
+
     /// <summary>Repeats the request, because the sidecar rejects workflows until the application has registered.</summary>
     internal static Task StartWorkflowAsync(this DaprApplication app, string id, object input, string name = "GrowingWorkflow") =>
         Poll.ForValueAsync(() => app.TryStartAsync(id, input, name), static error => error is null, $"{id} does not start.");
