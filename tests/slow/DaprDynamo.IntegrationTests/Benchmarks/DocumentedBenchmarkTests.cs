@@ -40,6 +40,7 @@ public sealed partial class DocumentedBenchmarkTests
         var build = await Build.Value;
         Assert.True(build.ExitCode == 0, build.Output);
         var help = await BenchmarkAsync([arguments[0], "--help"]);
+        Assert.True(help.ExitCode == 0, help.Output);
         foreach (var (option, value) in SmallValues.Where(small => help.Output.Contains($" {small.Key} ", StringComparison.Ordinal)))
         {
             var index = arguments.IndexOf(option);
