@@ -136,7 +136,8 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
 
     private string ShippedComponent(Uri node)
     {
-        var shipped = File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "state-store", "statestore.yaml"));
+        var shipped = File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "state-store", "statestore.yaml"))
+            .Replace("  version: v1", $"  version: v1\n  {StateSidecar.LongInitTimeout}", StringComparison.Ordinal);
         var component = shipped.Replace("http://127.0.0.1:5081,http://127.0.0.1:5082", $"{node},{Cluster.Nodes[1].Address}");
         Assert.NotEqual(shipped, component);
         return component;

@@ -6,6 +6,9 @@ public sealed class StateSidecar : IAsyncDisposable
     /// <summary>The sidecar's app ID, which prefixes every key.</summary>
     public const string AppId = "shop";
 
+    /// <summary>An entry of a component's <c>spec</c>. Dapr's default of five seconds is too short for a busy machine.</summary>
+    public const string LongInitTimeout = "initTimeout: 50s";
+
     /// <summary>A sidecar's configuration. Its unknown name resolver keeps it from announcing itself on the network with mDNS.</summary>
     public const string Configuration = """
         apiVersion: dapr.io/v1alpha1
@@ -55,14 +58,14 @@ public sealed class StateSidecar : IAsyncDisposable
 
     public Uri GrpcAddress { get; }
 
-    /// <summary>Returns the text of a component file. Dapr's own timeout of five seconds is too short for a busy machine.</summary>
+    /// <summary>Returns the text of a component file.</summary>
     /// <param name="type">The type, such as <c>state.daprdynamo</c>.</param>
     /// <param name="metadata">The entries of <c>spec.metadata</c> in YAML's flow style, separated by commas.</param>
     public static string Component(string name, string type, string metadata, string version = "v1") => $$"""
         apiVersion: dapr.io/v1alpha1
         kind: Component
         metadata: {name: {{name}}}
-        spec: {type: {{type}}, version: {{version}}, initTimeout: 50s, metadata: [{{metadata}}]}
+        spec: {type: {{type}}, version: {{version}}, {{LongInitTimeout}}, metadata: [{{metadata}}]}
         """;
 
     /// <summary>Starts a sidecar, and waits until it has initialized its components.</summary>
