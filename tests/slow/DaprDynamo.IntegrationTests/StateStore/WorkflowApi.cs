@@ -30,19 +30,28 @@ internal static class WorkflowApi
         return [Path.Combine(Programs.RepositoryRoot, "tests", "support", "DaprDynamo.ActorApp", "orders.js")];
     }
 
+    /// <param name="http">A client with another timeout; null for the application's.</param>
     /// <returns>The sidecar's error; null after a success.</returns>
-    internal static async Task<string?> TrySendAsync(this DaprApplication app, string path, object? body = null)
+    internal static async Task<string?> TrySendAsync(this DaprApplication app, string path, object? body = null, HttpClient? http = null)
     {
-        using var response = await app.Http.PostAsJsonAsync(UrlOf(app, path), body ?? new { });
+        using var response = await (http ?? app.Http).PostAsJsonAsync(UrlOf(app, path), body ?? new { });
         return response.IsSuccessStatusCode ? null : await response.Content.ReadAsStringAsync();
     }
 
     internal static async Task SendAsync(this DaprApplication app, string path, object? body = null) =>
         Assert.Null(await app.TrySendAsync(path, body));
 
+    /// <summary>
+    /// Starts an instance whose ID is free. Dapr repeats a start after any error, so it finds the instance if a save has timed out but
+    /// taken effect. That counts as a success.
+    /// </summary>
     /// <inheritdoc cref="TrySendAsync"/>
-    internal static Task<string?> TryStartAsync(this DaprApplication app, string id, object input, string name = "GrowingWorkflow") =>
-        app.TrySendAsync($"{name}/start?instanceID={id}", input);
+    internal static async Task<string?> TryStartAsync(
+        this DaprApplication app, string id, object input, string name = "GrowingWorkflow", HttpClient? http = null)
+    {
+        var error = await app.TrySendAsync($"{name}/start?instanceID={id}", input, http);
+        return error?.Contains($"an active workflow with ID '{id}' already exists", StringComparison.Ordinal) == true ? null : error;
+    }
 
     /// <summary>
     /// Starts many workflows at once. Dapr responds only when a workflow has had its first turn, which competes with the turns of all
@@ -51,11 +60,7 @@ internal static class WorkflowApi
     internal static async Task StartAllAsync(this DaprApplication app, IEnumerable<string> ids, object input, string name)
     {
         using var http = new HttpClient { Timeout = TestTimeout.LongWork };
-        var starts = ids.Select(async id =>
-        {
-            using var response = await http.PostAsJsonAsync(UrlOf(app, $"{name}/start?instanceID={id}"), input);
-            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
-        }).ToList();
+        var starts = ids.Select(async id => Assert.Null(await app.TryStartAsync(id, input, name, http))).ToList();
         var all = Task.WhenAll(starts);
         await Poll.UntilAsync(() => all.IsCompleted, app.Output, progress: () => starts.Count(static start => start.IsCompleted));
         await all;
