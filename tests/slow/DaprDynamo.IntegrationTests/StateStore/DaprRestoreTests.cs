@@ -85,7 +85,7 @@ public sealed class DaprRestoreTests : IDisposable
         Assert.Null(await TryStartAsync("timer", "timer"));
         foreach (var id in Waiting)
         {
-            await _app.WaitForAsync(id, static report => report.CustomStatus is not null);
+            await _app.WaitForCustomStatusAsync(id, "waiting");
         }
 
         await _app.SendAsync("suspended/pause");

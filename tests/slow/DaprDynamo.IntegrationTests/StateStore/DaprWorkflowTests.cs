@@ -34,7 +34,7 @@ public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<Dap
 
         foreach (var name in held.Append("completed").Append("continued"))
         {
-            await Poll.UntilAsync(async () => (await ReportAsync(name)).CustomStatus is not null, _app.Output);
+            await app.WaitForCustomStatusAsync($"{sdk}-{name}", "awaiting approval");
         }
 
         await SendAsync("completed", "raiseEvent/approval", "COMPLETED");

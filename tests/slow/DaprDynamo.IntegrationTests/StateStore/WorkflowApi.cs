@@ -80,9 +80,13 @@ internal static class WorkflowApi
         return report!;
     }
 
+    /// <summary>Names the status, because the JavaScript SDK sets an empty one in the first turn.</summary>
+    internal static Task<ReportedWorkflow> WaitForCustomStatusAsync(this DaprApplication app, string id, string status) =>
+        app.WaitForAsync(id, report => report.CustomStatus?.Trim('"') == status);
+
     /// <summary>Waits until a growing workflow awaits an event, and has this sum.</summary>
     internal static Task<ReportedWorkflow> WaitForSumAsync(this DaprApplication app, string id, int sum) =>
-        app.WaitForAsync(id, report => report.CustomStatus?.Trim('"') == $"{sum}");
+        app.WaitForCustomStatusAsync(id, $"{sum}");
 
     internal static async Task ExpectResultAsync(this DaprApplication app, string id, int result) =>
         Assert.Equal($"{result}", (await app.WaitForAsync(id, "COMPLETED")).Output);
