@@ -49,11 +49,11 @@ public sealed class DaprRestoreTests : IDisposable
             var sidecar = app.Sidecar.HttpAddress.Authority;
             await _shell.RunAsync(blocks[1].Code.Replace("127.0.0.1:3500", sidecar, StringComparison.Ordinal));
 
-            await ExpectResultsAsync([.. Busy, "pending", .. Waiting.Except(["event", "suspended"])]);
+            await ExpectResultsAsync(dapr, [.. Busy, "pending", .. Waiting.Except(["event", "suspended"])]);
             Assert.Equal(("RUNNING", "SUSPENDED"), ((await app.ReportAsync("event")).Status, (await app.ReportAsync("suspended")).Status));
             await _app.SendAsync("event/raiseEvent/go");
             await _app.SendAsync("suspended/resume");
-            await ExpectResultsAsync(["event", "suspended"]);
+            await ExpectResultsAsync(dapr, ["event", "suspended"]);
             await dapr.Stored.AssertLayoutAsync(isPacked, [.. Busy, "pending", .. Waiting]);
         });
     }
@@ -104,11 +104,11 @@ public sealed class DaprRestoreTests : IDisposable
         await starting.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task ExpectResultsAsync(string[] ids)
+    private async Task ExpectResultsAsync(DaprStateFixture dapr, string[] ids)
     {
         foreach (var id in ids)
         {
-            await _app.ExpectResultAsync(id, Busy.Contains(id) ? 4 : 2);
+            await dapr.ExpectResultAsync(_app, id, Busy.Contains(id) ? 4 : 2);
         }
     }
 

@@ -100,6 +100,21 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         return await tool.RunAsync(arguments);
     }
 
+    /// <summary>Waits for a workflow's result. A timeout shows what is stored, because the processes' latest output is of others.</summary>
+    internal async Task ExpectResultAsync(DaprApplication app, string id, int result)
+    {
+        try
+        {
+            await app.ExpectResultAsync(id, result);
+        }
+        catch (TimeoutException timeout)
+        {
+            var shown = await RunToolAsync("workflows", "show", id);
+            var events = string.Join('\n', await Stored.ListEventsAsync(id));
+            throw new TimeoutException($"{id} has not completed.\n{shown.Output}{shown.Messages}\n{events}", timeout);
+        }
+    }
+
     /// <summary>Deletes every key, so that the cases of a theory can use the same IDs.</summary>
     internal async Task ClearAsync()
     {

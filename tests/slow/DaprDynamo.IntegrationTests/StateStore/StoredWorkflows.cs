@@ -1,3 +1,4 @@
+using Dapr.DurableTask.Protobuf;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
@@ -26,6 +27,20 @@ internal sealed class StoredWorkflows(DaprDynamoClient client)
         .ScanAsync(new() { IdPrefix = id, IsWholeId = true }, after: "", default)
         .SelectMany(static step => step.Matches)
         .SingleOrDefaultAsync();
+
+    /// <summary>Returns a line for each event of the history and the inbox, with all its fields.</summary>
+    internal async Task<IReadOnlyList<string>> ListEventsAsync(string id)
+    {
+        var summary = await SummarizeAsync(id);
+        var prefix = RecordedWorkflows.IdOf(id).KeyPrefix;
+        var names = Enumerable.Range(0, summary?.HistoryLength ?? 0).Select(WorkflowKey.HistoryName)
+            .Concat(Enumerable.Range(0, summary?.InboxLength ?? 0).Select(WorkflowKey.InboxName));
+        return await new UnpackingSource(Source).ReadAsync(
+            [.. names.Select(name => prefix + name)],
+            (key, entry) => $"{key[prefix.Length..]} {HistoryEvent.Parser.ParseFrom(entry.Value.Span)}",
+            static _ => false,
+            default);
+    }
 
     internal async Task AssertLayoutAsync(bool isPacked, params string[] ids)
     {
