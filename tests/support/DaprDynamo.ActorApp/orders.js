@@ -2,6 +2,11 @@
 const fs = require("node:fs");
 const http = require("node:http");
 const { WorkflowRuntime } = require("@dapr/dapr");
+const { OrchestrationRuntimeContext } = require("@dapr/dapr/workflow/engine/context/OrchestrationRuntimeContext");
+
+// SDK 3.19 gives each activity a random ID, and ignores a result with another one. But Dapr dispatches activities before it saves their
+// turn, and keeps only the first result. So after a failed save, the repeated turn has new IDs, and the workflow can wait forever.
+OrchestrationRuntimeContext.prototype.getTaskExecutionId = () => undefined;
 
 // Failures are recorded as fixtures, which must not contain this machine's paths.
 Error.stackTraceLimit = 0;

@@ -67,6 +67,28 @@ public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<Dap
         }
     }
 
+    /// <summary>Dapr dispatches a turn's activities before it saves the turn, so a result can precede the record of its activity.</summary>
+    [Theory]
+    [MemberData(nameof(WorkflowApi.SdksAndLayouts), MemberType = typeof(WorkflowApi))]
+    public async Task Workflow_completes_after_a_failed_save_of_a_turn_that_dispatched_an_activity(string sdk, bool isPacked)
+    {
+        const string Id = "repeated";
+        await dapr.ClearAsync();
+        await using var app = await dapr.StartApplicationAsync(WorkflowApi.Command(sdk), isPacked: isPacked);
+        await app.StartWorkflowAsync(Id, new { For = "event", Gate = "" }, "WaitingWorkflow");
+        await app.WaitForCustomStatusAsync(Id, "waiting");
+        app.App.Freeze();
+        await app.SendAsync($"{Id}/raiseEvent/go");
+
+        // The same value with a new ETag fails one save: that of the turn which the frozen application holds up.
+        var metadataKey = RecordedWorkflows.IdOf(Id).MetadataKey;
+        await dapr.Client.OverwriteAsync(metadataKey, (await dapr.Client.GetAsync<RawJson>(metadataKey))!.Value);
+        app.App.Thaw();
+
+        await dapr.ExpectResultAsync(app, Id, 2);
+        Assert.True(app.Sidecar.Process.Output.Contains("execution failed with an error"), app.Output());
+    }
+
     private Task StartAsync(string name, object order) => _app.StartWorkflowAsync($"{_sdk}-{name}", order, "OrderWorkflow");
 
     private async Task SendAsync(string name, string action, string expectedStatus)
