@@ -22,6 +22,9 @@ internal sealed record BackupOutcome(string Location, BackupInfo Backup)
 
     /// <summary>The locations of the older backups that were deleted.</summary>
     internal IReadOnlyList<string> Pruned { get; init; } = [];
+
+    /// <summary>Whether the cluster has accepted a report of the backup.</summary>
+    internal bool IsReported { get; init; }
 }
 
 /// <summary>Runs the steps of <c>backup</c> with a progress display.</summary>
@@ -50,12 +53,7 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
         }, static written => written.Kept?.Path, run.Stopping);
 
         // The tool cannot know whether the reader of a pipe or a device has stored the backup.
-        if (isOrdinaryFile)
-        {
-            await ReportIfCompleteAsync(outcome.Backup);
-        }
-
-        return outcome;
+        return isOrdinaryFile ? outcome with { IsReported = await TryReportAsync(outcome.Backup) } : outcome;
     }
 
     /// <summary>Adds a backup with a dated name to a store.</summary>
@@ -65,18 +63,21 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     {
         var archive = new BackupArchive(store, run.Terminal.WriteMessageAsync);
         var (summary, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
-        await ReportIfCompleteAsync(backup);
+        var isReported = await TryReportAsync(backup);
         var pruner = new BackupPruner(store, run.Terminal.WriteMessageAsync);
         var pruned = keep is { } count ? await pruner.PruneAsync(summary, count, run.Stopping) : [];
-        return new BackupOutcome(store.LocationOf(summary.Name.ToString()), backup) { Pruned = pruned };
+        return new BackupOutcome(store.LocationOf(summary.Name.ToString()), backup) { Pruned = pruned, IsReported = isReported };
     }
 
-    private async Task ReportIfCompleteAsync(BackupInfo backup)
+    private async Task<bool> TryReportAsync(BackupInfo backup)
     {
         if (await Reporter.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } note)
         {
             await run.Terminal.WriteMessageAsync(note);
+            return false;
         }
+
+        return BackupReporter.IsComplete(backup);
     }
 
     private Task<BackupInfo> WriteAsync(Func<BackupOrigin, Task<Stream>> openOutput) =>

@@ -89,6 +89,13 @@ internal static class BackupCommand
             };
             var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
             await PrintAsync(run, outcome);
+            if (run.ValueOf(forgetFollower) && !outcome.IsReported)
+            {
+                throw new ToolException(
+                    "The backup is saved, but the cluster still expects the follower. "
+                    + "Repeat --forget-follower with a complete backup from a node to a file, a folder or S3.");
+            }
+
             return ExitCodes.Success;
         });
     }

@@ -4,6 +4,7 @@ using DaprDynamo.HostTests.Tool;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -70,6 +71,10 @@ public sealed class LastBackupTests
         (await tool.RunAsync("backup", tool.Folder)).ShouldSucceed();
         var afterNightlyBackup = lastBackup.Interval;
         Assert.Equal(TimeSpan.FromMinutes(1), afterNightlyBackup);
+
+        var intoPipe = await tool.RunAsync("backup", "-", "--forget-follower");
+        var afterPipe = lastBackup.Interval;
+        Assert.Equal((ExitCodes.Failed, TimeSpan.FromMinutes(1)), (intoPipe.ExitCode, afterPipe));
 
         (await tool.RunAsync("backup", tool.Folder, "--forget-follower")).ShouldSucceed();
         Assert.Null(lastBackup.Interval);
