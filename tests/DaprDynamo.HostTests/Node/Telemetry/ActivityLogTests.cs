@@ -130,6 +130,9 @@ public sealed class ActivityLogTests
             log.Output.ToString().Split('\n'),
             line => Assert.Contains("Served 2 requests in 60 s: 2 failed", line, StringComparison.Ordinal),
             line => Assert.Contains("Served 1 requests in 60 s: 1 failed", line, StringComparison.Ordinal));
+
+        // None of these requests was timed.
+        Assert.DoesNotContain("p50", log.Output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
