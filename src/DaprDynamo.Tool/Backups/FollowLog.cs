@@ -45,7 +45,7 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
     }
 
     /// <summary>Prints why the next backup must wait, at most once a minute.</summary>
-    public void ReportObstacle(string reason)
+    internal void ReportObstacle(string reason)
     {
         LastObstacle = reason;
 

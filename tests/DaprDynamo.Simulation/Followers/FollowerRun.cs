@@ -63,10 +63,6 @@ internal sealed class FollowerRun : IFollowLog
 
     Task IFollowLog.NoteAsync(string message) => Task.CompletedTask;
 
-    void IFollowLog.ReportObstacle(string reason)
-    {
-    }
-
     Task IFollowLog.ReportBackupAsync(BackupInfo file, TimeSpan age, CancellationToken cancellationToken) =>
         Task.FromResult(_reportCount++);
 

@@ -1,17 +1,18 @@
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
+using DaprDynamo.ServiceDefaults.Startup;
 
 namespace DaprDynamo.Portal.Live.Rights;
 
 /// <summary>Decides the portal's <see cref="KeyScope"/>, and follows changes of its token's rights. Calls must not overlap.</summary>
-internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, RightsFile file, LiveCluster cluster) : IHostedLifecycleService
+internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, RightsFile file, LiveCluster cluster) : HostedLifecycleService
 {
     // The fingerprint of the token whose rights the scope describes; null if none are known.
     private string? _fingerprint;
 
     /// <summary>Sets the scope before the portal serves its first request. A portal without a token is no team's portal.</summary>
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    public override async Task StartingAsync(CancellationToken cancellationToken)
     {
         var saved = await file.ReadAsync(cancellationToken);
         var fingerprint = TokenFingerprint.Of(tokens.ApiToken);
@@ -19,16 +20,6 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
         _fingerprint = readsAllKeys ? fingerprint : null;
         Apply(readsAllKeys ? KeyScope.All : KeyScope.Unknown);
     }
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Updates the scope. If the node does not respond, the token keeps the rights that it was last known to have.</summary>
     /// <param name="node">A node that has just responded.</param>
