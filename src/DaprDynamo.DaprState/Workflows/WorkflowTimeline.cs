@@ -9,6 +9,9 @@ public sealed class WorkflowTimeline
     private readonly List<WorkflowStep> _steps = [];
     private readonly Dictionary<int, int> _openStepByTaskId = [];
 
+    // Dapr dispatches a turn's work before it saves the turn. If the save fails, the result can precede the record of its task.
+    private readonly Dictionary<int, (StepState State, int Index)> _earlyResultByTaskId = [];
+
     // The SDKs match event names in any case, and give an event to the oldest wait.
     private readonly Dictionary<string, Queue<int>> _waitsByEventName = new(StringComparer.OrdinalIgnoreCase);
 
@@ -32,16 +35,16 @@ public sealed class WorkflowTimeline
         switch (next.Kind)
         {
             case Kind.ActivityScheduled:
-                _openStepByTaskId[next.TaskId] = Begin(StepKind.Activity, next);
+                BeginTask(StepKind.Activity, next);
                 break;
             case Kind.ChildCreated:
-                _openStepByTaskId[next.TaskId] = Begin(StepKind.Child, next);
+                BeginTask(StepKind.Child, next);
                 break;
             case Kind.TimerCreated:
-                _openStepByTaskId[next.TaskId] = Begin(StepKind.Timer, next);
+                BeginTask(StepKind.Timer, next);
                 break;
             case Kind.RetryScheduled:
-                _openStepByTaskId[next.TaskId] = Begin(StepKind.Retry, next);
+                BeginTask(StepKind.Retry, next);
                 break;
             case Kind.EventAwaited:
                 BeginWait(next);
@@ -104,6 +107,18 @@ public sealed class WorkflowTimeline
         return new(kind, name!, EventCount, first.At) { DueAt = first.DueAt, Child = first.Related };
     }
 
+    private void BeginTask(StepKind kind, WorkflowEvent first)
+    {
+        var step = Begin(kind, first);
+        if (_earlyResultByTaskId.Remove(first.TaskId, out var result))
+        {
+            _steps[step] = _steps[step] with { State = result.State, EndedAt = first.At, LastEvent = result.Index };
+            return;
+        }
+
+        _openStepByTaskId[first.TaskId] = step;
+    }
+
     private void BeginWait(WorkflowEvent first)
     {
         var step = Begin(StepKind.Event, first);
@@ -130,17 +145,21 @@ public sealed class WorkflowTimeline
 
     private void EndTask(WorkflowEvent result)
     {
-        // A result has no open step if its first event is unreadable, or if it is the timeout of an event that has arrived.
-        var isKnown = _openStepByTaskId.Remove(result.TaskId, out var step);
-        if (!isKnown || _steps[step].State != StepState.Open)
+        var state = result.Kind == Kind.TaskFailed ? StepState.Failed : StepState.Completed;
+        if (!_openStepByTaskId.Remove(result.TaskId, out var step))
+        {
+            _earlyResultByTaskId[result.TaskId] = (state, EventCount);
+            return;
+        }
+
+        // The timeout of an event that has arrived changes nothing.
+        if (_steps[step].State != StepState.Open)
         {
             return;
         }
 
-        var success = _steps[step].Kind == StepKind.Event ? StepState.TimedOut : StepState.Completed;
-
         // Dapr stamps the event that fires a timer when it creates the timer.
-        End(step, result.Kind == Kind.TaskFailed ? StepState.Failed : success, result.DueAt ?? result.At);
+        End(step, _steps[step].Kind == StepKind.Event ? StepState.TimedOut : state, result.DueAt ?? result.At);
     }
 
     private void End(int step, StepState state, DateTimeOffset? at) =>

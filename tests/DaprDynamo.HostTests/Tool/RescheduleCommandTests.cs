@@ -67,6 +67,17 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     }
 
     [Fact]
+    public async Task Activity_whose_result_precedes_its_record_is_not_replaced()
+    {
+        var workflow = Create("early", Complete(0), Schedule(0), Schedule(1));
+        await SaveAsync(workflow);
+
+        (await RescheduleAsync()).ShouldSucceed();
+
+        Assert.Equal([1], await FindReplacedTasksAsync(workflow));
+    }
+
+    [Fact]
     public async Task Signed_torn_and_delayed_instances_are_reported_and_hold_up_no_other()
     {
         TestWorkflow[] untouched = [Create("signed", Schedule(0)), Create("torn", Schedule(0))];
