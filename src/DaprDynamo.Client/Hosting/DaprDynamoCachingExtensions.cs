@@ -73,8 +73,8 @@ public static class DaprDynamoCachingExtensions
 
     /// <summary>
     /// Stores the data-protection keys in the cluster, without an expiry, so that all instances of an application can read each other's
-    /// cookies. Without <c>SetApplicationName</c>, the host's <c>ApplicationName</c> identifies the application. Also register a client,
-    /// for example with <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
+    /// cookies. Without <c>SetApplicationName</c>, instances must have the same <c>ApplicationName</c> and content root. Also register a
+    /// client, for example with <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
     /// Anyone who can read the store can forge cookies with these keys, so encrypt the keys with <c>ProtectKeysWithCertificate</c>. If most
@@ -96,9 +96,23 @@ public static class DaprDynamoCachingExtensions
             new ConfigureOptions<KeyManagementOptions>(
                 options => options.XmlRepository = new KeyRingRepository(ResolveClient(provider, clientKey), storeKey)));
 
-        // ASP.NET Core would identify the application by its folder, which is the same in most containers.
-        builder.Services.AddSingleton<IApplicationDiscriminator>(static provider => new NamedApplication(ApplicationNameOf(provider)));
+        // ASP.NET Core identifies an application only by its folder, which is the same in most containers.
+        if (!builder.Services.Any(IsCustomDiscriminator))
+        {
+            builder.Services.AddSingleton<IApplicationDiscriminator>(static provider => new Deployment(DeploymentNameOf(provider)));
+        }
+
         return builder;
+    }
+
+    private static bool IsCustomDiscriminator(ServiceDescriptor service) =>
+        service.ServiceType == typeof(IApplicationDiscriminator)
+        && service.ImplementationType?.Assembly != typeof(DataProtectionOptions).Assembly;
+
+    private static string DeploymentNameOf(IServiceProvider provider)
+    {
+        var folder = provider.GetService<IHostEnvironment>()?.ContentRootPath ?? "";
+        return $"{ApplicationNameOf(provider)}|{Path.TrimEndingDirectorySeparator(folder)}";
     }
 
     private static void AddCacheServices(IServiceCollection services, string optionsName, Action<DaprDynamoCacheOptions>? configure)
@@ -120,5 +134,5 @@ public static class DaprDynamoCachingExtensions
     private static DaprDynamoClient ResolveClient(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<DaprDynamoClient>() : provider.GetRequiredKeyedService<DaprDynamoClient>(key);
 
-    private sealed record NamedApplication(string Discriminator) : IApplicationDiscriminator;
+    private sealed record Deployment(string Discriminator) : IApplicationDiscriminator;
 }

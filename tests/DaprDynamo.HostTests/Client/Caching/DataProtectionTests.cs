@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Xml.Linq;
 using DaprDynamo.Client;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.Infrastructure;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.DependencyInjection;
@@ -33,6 +34,24 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
         Assert.Equal("ann", ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo()).Unprotect(cookie));
         Assert.Throws<CryptographicException>(
             () => ProtectorOf("Admin", static protection => protection.PersistKeysToDaprDynamo()).Unprotect(cookie));
+    }
+
+    [Fact]
+    public void Deployments_of_one_application_in_different_folders_do_not_accept_each_others_data()
+    {
+        var cookie = ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo(), "/srv/staging/").Protect("ann");
+
+        Assert.Throws<CryptographicException>(
+            () => ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo(), "/srv/production/").Unprotect(cookie));
+    }
+
+    [Fact]
+    public void Own_discriminator_is_kept()
+    {
+        var services = store.Application(static services => services
+            .AddSingleton<IApplicationDiscriminator>(new Tenant("north")).AddDataProtection().PersistKeysToDaprDynamo());
+
+        Assert.Equal("north", services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator);
     }
 
     [Fact]
@@ -71,9 +90,9 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
         Assert.Equal(5, (await client.GetAsync<int>("taken")).Value);
     }
 
-    private IDataProtector ProtectorOf(string application, Action<IDataProtectionBuilder> configure)
+    private IDataProtector ProtectorOf(string application, Action<IDataProtectionBuilder> configure, string folder = "/app/")
     {
-        var host = new HostingEnvironment { ApplicationName = application, ContentRootPath = "/app/" };
+        var host = new HostingEnvironment { ApplicationName = application, ContentRootPath = folder };
         return store.Application(services => configure(services.AddSingleton<IHostEnvironment>(host).AddDataProtection()))
             .GetDataProtector("test");
     }
@@ -83,4 +102,6 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
 
     private IServiceProvider Instance(string storeKey) =>
         store.Application(services => services.AddDataProtection().SetApplicationName("shop").PersistKeysToDaprDynamo(storeKey));
+
+    private sealed record Tenant(string Discriminator) : IApplicationDiscriminator;
 }
