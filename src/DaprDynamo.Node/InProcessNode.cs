@@ -47,7 +47,7 @@ public sealed class InProcessNode : IAsyncDisposable
         var node = new InProcessNode(options);
         try
         {
-            await node.Host.StartAsync(cancellationToken);
+            await HostRunner.StartAsync(node.Host, cancellationToken);
             return node;
         }
         catch

@@ -37,7 +37,7 @@ internal sealed class LocalStateStore : IAsyncDisposable
             services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
         try
         {
-            await host.StartAsync(cancellationToken);
+            await HostRunner.StartAsync(host, cancellationToken);
             return new(host, isEphemeral);
         }
         catch

@@ -52,7 +52,7 @@ internal sealed class LocalPortal : IAsyncDisposable
                         .AddSingleton<INodeSwitch>(starter),
                     app => ControlEndpoints.Map(app, nodes)),
                 temporary);
-            await portal._host.StartAsync(cancellationToken);
+            await HostRunner.StartAsync(portal._host, cancellationToken);
             return portal;
         }
         catch

@@ -34,12 +34,12 @@ public static class HostRunner
         try
         {
             host = build();
-            await host.StartAsync(cancellationToken);
+            await StartAsync(host, cancellationToken);
             started = true;
             await host.WaitForShutdownAsync(cancellationToken);
             return 0;
         }
-        catch (OperationCanceledException) when (!started && IsStopRequested(host, cancellationToken))
+        catch (OperationCanceledException) when (!started && IsStopRequested(host))
         {
             return 0;
         }
@@ -62,9 +62,18 @@ public static class HostRunner
         }
     }
 
-    private static bool IsStopRequested(IHost? host, CancellationToken cancellationToken) =>
-        cancellationToken.IsCancellationRequested
-        || host?.Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.IsCancellationRequested == true;
+    /// <summary>
+    /// Starts a host. A cancellation becomes a request to stop, because the host would otherwise log each cancelled background service as a
+    /// fatal error.
+    /// </summary>
+    public static async Task StartAsync(IHost host, CancellationToken cancellationToken)
+    {
+        await using var stop = cancellationToken.Register(host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication);
+        await host.StartAsync(CancellationToken.None);
+    }
+
+    private static bool IsStopRequested(IHost? host) =>
+        host?.Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.IsCancellationRequested == true;
 
     private static StartupFailure? RecognizeStartupFailure(Exception exception, IHost? host, Func<Exception, StartupFailure?>? recognize) =>
         recognize?.Invoke(exception)

@@ -45,6 +45,33 @@ public sealed class HostRunnerTests : IDisposable
         return code;
     }
 
+    [Fact]
+    public async Task Cancelled_start_logs_no_failure_of_a_background_service()
+    {
+        using var start = new CancellationTokenSource();
+        var builder = TestHost.CreateBuilder(_log);
+        builder.Services.AddSingleton(start).AddHostedService<WaitingService>().AddHostedService<CancellingService>();
+
+        var code = await HostRunner.RunAsync(builder.Build, error: _error, cancellationToken: start.Token);
+
+        Assert.Equal(0, code);
+        Assert.DoesNotContain(nameof(BackgroundService), Console, StringComparison.Ordinal);
+    }
+
+    private sealed class WaitingService : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Delay(Timeout.Infinite, stoppingToken);
+    }
+
+    private sealed class CancellingService(CancellationTokenSource start, IHostApplicationLifetime lifetime) : HostedServiceBase
+    {
+        public override async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await start.CancelAsync();
+            await Task.Delay(Timeout.Infinite, lifetime.ApplicationStopping);
+        }
+    }
+
     private sealed class ThrowingService(Exception exception) : HostedServiceBase
     {
         public override Task StartAsync(CancellationToken cancellationToken) => throw exception;
