@@ -37,7 +37,7 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
     }
 
     [Fact]
-    public void Deployments_of_one_application_in_different_folders_do_not_accept_each_others_data()
+    public void Deployments_in_different_folders_do_not_accept_each_others_data()
     {
         var cookie = ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo(), "/srv/staging/").Protect("ann");
 
