@@ -22,7 +22,14 @@ public sealed class ChildProcess : IAsyncDisposable
     {
         foreach (var process in Running.Values)
         {
-            process.Kill(entireProcessTree: true);
+            try
+            {
+                process.Kill(entireProcessTree: true);
+            }
+            catch (InvalidOperationException)
+            {
+                // Its owner has just disposed of it. The others must still end.
+            }
         }
     };
 
