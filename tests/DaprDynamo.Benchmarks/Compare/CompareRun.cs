@@ -19,6 +19,9 @@ internal sealed record CompareOptions(
     IReadOnlyList<OptionalSystem> ExcludedSystems,
     bool PrintsJson)
 {
+    /// <summary>Whether the warm-up is skipped.</summary>
+    public bool IsCold { get; init; }
+
     /// <summary>The etcd programs to measure, each as a cluster of its own.</summary>
     public required IReadOnlyList<string> EtcdPrograms { get; init; }
 
@@ -84,8 +87,13 @@ internal sealed class CompareRun(CompareOptions options)
                 await system.PrepareAsync(options.Requests);
             }
 
-            await JitWarmUp.RunAsync(
-                () => SendBurstAsync(systems), () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
+            if (!options.IsCold)
+            {
+                await JitWarmUp.RunAsync(
+                    () => SendBurstAsync(systems),
+                    () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
+            }
+
             for (var round = 1; round <= options.Rounds; round++)
             {
                 foreach (var requests in options.Requests.Where(requests => systems.Exists(system => system.Supports(requests))))

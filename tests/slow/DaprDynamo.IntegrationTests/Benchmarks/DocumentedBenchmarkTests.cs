@@ -48,6 +48,11 @@ public sealed partial class DocumentedBenchmarkTests
             arguments.AddRange([option, value]);
         }
 
+        if (help.Output.Contains(" --cold ", StringComparison.Ordinal))
+        {
+            arguments.Add("--cold");
+        }
+
         var (exitCode, output) = await BenchmarkAsync(arguments);
 
         // Exit code 1 also reports a missed target, which means nothing after a second. A rejected argument prints the usage.
