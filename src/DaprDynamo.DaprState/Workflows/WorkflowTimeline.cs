@@ -10,7 +10,7 @@ public sealed class WorkflowTimeline
     private readonly Dictionary<int, int> _openStepByTaskId = [];
 
     // Dapr dispatches a turn's work before it saves the turn. If the save fails, the result can precede the record of its task.
-    private readonly Dictionary<int, (StepState State, int Index)> _earlyResultByTaskId = [];
+    private readonly Dictionary<int, (Kind Kind, int Index)> _earlyResultByTaskId = [];
 
     // The SDKs match event names in any case, and give an event to the oldest wait.
     private readonly Dictionary<string, Queue<int>> _waitsByEventName = new(StringComparer.OrdinalIgnoreCase);
@@ -107,22 +107,23 @@ public sealed class WorkflowTimeline
         return new(kind, name!, EventCount, first.At) { DueAt = first.DueAt, Child = first.Related };
     }
 
-    private void BeginTask(StepKind kind, WorkflowEvent first)
+    /// <returns>The step's index.</returns>
+    private int BeginTask(StepKind kind, WorkflowEvent first)
     {
         var step = Begin(kind, first);
         if (_earlyResultByTaskId.Remove(first.TaskId, out var result))
         {
-            _steps[step] = _steps[step] with { State = result.State, EndedAt = first.At, LastEvent = result.Index };
-            return;
+            _steps[step] = _steps[step] with { State = GetOutcome(kind, result.Kind), EndedAt = first.At, LastEvent = result.Index };
+            return step;
         }
 
         _openStepByTaskId[first.TaskId] = step;
+        return step;
     }
 
     private void BeginWait(WorkflowEvent first)
     {
-        var step = Begin(StepKind.Event, first);
-        _openStepByTaskId[first.TaskId] = step;
+        var step = BeginTask(StepKind.Event, first);
         _waitsByEventName.TryAdd(first.Name, []);
         _waitsByEventName[first.Name].Enqueue(step);
     }
@@ -145,10 +146,9 @@ public sealed class WorkflowTimeline
 
     private void EndTask(WorkflowEvent result)
     {
-        var state = result.Kind == Kind.TaskFailed ? StepState.Failed : StepState.Completed;
         if (!_openStepByTaskId.Remove(result.TaskId, out var step))
         {
-            _earlyResultByTaskId[result.TaskId] = (state, EventCount);
+            _earlyResultByTaskId[result.TaskId] = (result.Kind, EventCount);
             return;
         }
 
@@ -159,8 +159,15 @@ public sealed class WorkflowTimeline
         }
 
         // Dapr stamps the event that fires a timer when it creates the timer.
-        End(step, _steps[step].Kind == StepKind.Event ? StepState.TimedOut : state, result.DueAt ?? result.At);
+        End(step, GetOutcome(_steps[step].Kind, result.Kind), result.DueAt ?? result.At);
     }
+
+    private static StepState GetOutcome(StepKind step, Kind result) => (step, result) switch
+    {
+        (StepKind.Event, _) => StepState.TimedOut,
+        (_, Kind.TaskFailed) => StepState.Failed,
+        _ => StepState.Completed,
+    };
 
     private void End(int step, StepState state, DateTimeOffset? at) =>
         _steps[step] = _steps[step] with { State = state, EndedAt = at, LastEvent = EventCount };

@@ -90,6 +90,20 @@ public sealed class WorkflowReaderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task Wait_times_out_even_if_its_timeout_precedes_its_record(bool isEarly)
+    {
+        HistoryEvent wait = new() { EventId = 0, TimerCreated = new() { ExternalEvent = new() { Name = "approval" } } };
+        HistoryEvent timeout = new() { TimerFired = new() { TimerId = 0 } };
+        HistoryEvent[] events = isEarly ? [timeout, wait] : [wait, timeout];
+
+        var follower = await FollowAsync(new TestWorkflow("w").Turn([.. events, Raise("approval")]));
+
+        Assert.Equal([StepState.TimedOut, StepState.Completed], follower.Timeline.Steps.Select(step => step.State));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task Purge_at_any_moment_shows_the_instance_whole_or_not_at_all(bool isPacked)
     {
         for (var purgeAt = 1; purgeAt < 25; purgeAt++)
