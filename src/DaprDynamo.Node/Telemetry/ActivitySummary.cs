@@ -64,23 +64,17 @@ internal sealed class ActivitySummary(
             }
 
             var usage = store.LatestUsage;
-            var summary = _logger
+            _logger
                 .ForContext(new OperationsProperty(all))
                 .ForContext("Outcomes", all.Outcomes)
+                .ForContext("P50Ms", PercentileMs(all, 0.5))
                 .ForContext("P95Ms", PercentileMs(all, 0.95))
+                .ForContext("P99Ms", PercentileMs(all, 0.99))
                 .ForContext("StoreSizeBytes", usage?.SizeBytes)
-                .ForContext("ClusterKeys", usage is null ? null : EstimateClusterKeys(usage.Keys));
-            if (PercentileMs(all, 0.5) is not { } medianMs)
-            {
-                summary.Information(
+                .ForContext("ClusterKeys", usage is null ? null : EstimateClusterKeys(usage.Keys))
+                .Information(
                     "Served {Requests} requests in {Seconds} s: {Failures} failed, {Keys} local keys",
                     all.Count, seconds, all.Failures, usage?.Keys);
-                return;
-            }
-
-            summary.Information(
-                "Served {Requests} requests in {Seconds} s: {Failures} failed, p50 {P50Ms} ms, p99 {P99Ms} ms, {Keys} local keys",
-                all.Count, seconds, all.Failures, medianMs, PercentileMs(all, 0.99), usage?.Keys);
         }
     }
 
