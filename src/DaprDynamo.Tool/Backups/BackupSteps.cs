@@ -71,13 +71,13 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
 
     private async Task<bool> TryReportAsync(BackupInfo backup)
     {
-        if (await Reporter.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } note)
+        var (isReported, note) = await Reporter.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping);
+        if (note is not null)
         {
             await run.Terminal.WriteMessageAsync(note);
-            return false;
         }
 
-        return BackupReporter.IsComplete(backup);
+        return isReported;
     }
 
     private Task<BackupInfo> WriteAsync(Func<BackupOrigin, Task<Stream>> openOutput) =>

@@ -37,7 +37,7 @@ internal sealed class FollowLog(Invocation run, BackupReporter reporter) : IFoll
     /// <summary>Reports a backup to the cluster, and prints a failure only if the previous one was different.</summary>
     public async Task ReportBackupAsync(BackupInfo file, TimeSpan age, CancellationToken cancellationToken)
     {
-        var failure = await reporter.ReportIfCompleteAsync(file, age, cancellationToken);
+        var (_, failure) = await reporter.ReportIfCompleteAsync(file, age, cancellationToken);
         if (Interlocked.Exchange(ref _reportFailure, failure) != failure && failure is not null)
         {
             await NoteAsync(failure);

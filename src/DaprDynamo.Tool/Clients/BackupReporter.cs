@@ -14,17 +14,19 @@ internal sealed record BackupReporter(HttpClient Http, IReadOnlyList<Uri> Addres
     /// <summary>The time after which the cluster expects a follower's next report; zero for no follower, and null for no change.</summary>
     internal TimeSpan? Interval { get; init; }
 
-    /// <summary>Returns whether a backup has every key of a known cluster. Only such a backup is reported.</summary>
-    internal static bool IsComplete(BackupInfo backup) =>
-        backup is { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: not null };
-
     /// <summary>Reports a complete backup of all keys. A failure fails no command, because the alert errs on the safe side.</summary>
     /// <param name="age">The time since the cluster had the backup's state.</param>
-    /// <returns>A note that the report has failed; null if it has succeeded, or the backup is not complete.</returns>
-    internal async Task<string?> ReportIfCompleteAsync(BackupInfo backup, TimeSpan age, CancellationToken cancellationToken)
+    /// <returns>Whether a node accepted the report, and a note for the user if an attempt failed.</returns>
+    internal async Task<(bool IsReported, string? Note)> ReportIfCompleteAsync(
+        BackupInfo backup, TimeSpan age, CancellationToken cancellationToken)
     {
-        var failure = IsComplete(backup) ? await ReportAsync(backup.ClusterId!, age, cancellationToken) : null;
-        return failure is null ? null : $"Note: the cluster's metric and portal will not show this backup. {failure}";
+        if (backup is not { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: { } clusterId })
+        {
+            return (false, null);
+        }
+
+        var failure = await ReportAsync(clusterId, age, cancellationToken);
+        return failure is null ? (true, null) : (false, $"Note: the cluster's metric and portal will not show this backup. {failure}");
     }
 
     /// <param name="clusterId">The cluster of the backup. A node of another cluster rejects the report.</param>
