@@ -86,12 +86,11 @@ Option<string[]> etcdPrograms = new("--etcd")
     DefaultValueFactory = _ => EtcdCluster.InstalledPrograms,
 };
 Option<bool> typed = new("--typed") { Description = "Call DaprDynamo through the typed client instead of a minimal HTTP client" };
-Option<bool> cold = new("--cold") { Description = "Skip the warm-up, to check that the benchmark runs" };
 Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
     requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baselines, excludedSystems, etcdPrograms, typed,
-    cold, json,
+    JitWarmUp.Cold, json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -107,7 +106,7 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
 {
     EtcdPrograms = parsed.GetValue(etcdPrograms)!,
     UsesTypedClient = parsed.GetValue(typed),
-    IsCold = parsed.GetValue(cold),
+    IsCold = parsed.GetValue(JitWarmUp.Cold),
 }).RunAsync());
 
 Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 120 };

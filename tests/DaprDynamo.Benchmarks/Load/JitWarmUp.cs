@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Diagnostics;
 
 namespace DaprDynamo.Benchmarks.Load;
@@ -10,6 +11,12 @@ internal static class JitWarmUp
 {
     /// <summary>How long to send each kind of request in a burst.</summary>
     public static readonly TimeSpan BurstDuration = TimeSpan.FromSeconds(1);
+
+    /// <summary>The option of the benchmarks whose warm-up is too long for the release check.</summary>
+    public static readonly Option<bool> Cold = new("--cold")
+    {
+        Description = "Skip the warm-up and the pauses, to check that the benchmark runs",
+    };
 
     private const int MinBursts = 4;
     private const int MaxBursts = 12;

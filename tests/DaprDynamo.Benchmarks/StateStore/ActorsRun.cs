@@ -44,10 +44,9 @@ internal sealed class ActorsRun(ActorsOptions options)
             Description = "How long each store is measured per workload; for purges, how many each connection sends",
             DefaultValueFactory = _ => 6,
         };
-        Option<bool> cold = new("--cold") { Description = "Skip the warm-up and the pauses, to check that the benchmark runs" };
         Command command = new("actors", "Compare Dapr actors and workflows with PostgreSQL and Redis; needs daprd, placement and scheduler")
         {
-            workloads, excluded, baseline, connections, seconds, cold,
+            workloads, excluded, baseline, connections, seconds, JitWarmUp.Cold,
         };
         command.SetAction((parsed, _) => new ActorsRun(new(
             parsed.GetValue(workloads)!,
@@ -55,7 +54,7 @@ internal sealed class ActorsRun(ActorsOptions options)
             parsed.GetValue(baseline)?.FullName,
             parsed.GetValue(connections),
             TimeSpan.FromSeconds(parsed.GetValue(seconds)),
-            !parsed.GetValue(cold))).RunAsync());
+            !parsed.GetValue(JitWarmUp.Cold))).RunAsync());
         return command;
     }
 

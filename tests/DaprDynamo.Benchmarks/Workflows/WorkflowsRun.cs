@@ -34,10 +34,9 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
         var baseline = DynamoServers.CreateBaselineOption();
         Option<int> clients = new("--clients") { Description = "How many workflows run concurrently", DefaultValueFactory = _ => 16 };
         Option<int> turns = new("--turns") { Description = "How many turns each variant has per workload", DefaultValueFactory = _ => 20 };
-        Option<bool> cold = new("--cold") { Description = "Skip the warm-up and the waits for flushes, to check that the benchmark runs" };
         Command command = new("workflows", "Compare the workflow layouts by replaying Dapr's calls; exit code 1 if a read is wrong")
         {
-            workloads, baseline, nodes, clients, turns, cold,
+            workloads, baseline, nodes, clients, turns, JitWarmUp.Cold,
         };
         command.SetAction((parsed, _) => new WorkflowsRun(new(
             [.. parsed.GetValue(workloads)!.SelectMany(WithPrerequisite).Distinct().Order()],
@@ -45,7 +44,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
             parsed.GetValue(nodes),
             parsed.GetValue(clients),
             parsed.GetValue(turns),
-            parsed.GetValue(cold))).RunAsync());
+            parsed.GetValue(JitWarmUp.Cold))).RunAsync());
         return command;
     }
 
