@@ -66,10 +66,20 @@ public static class HostRunner
     /// Starts a host. A cancellation becomes a request to stop, because the host would otherwise log each cancelled background service as a
     /// fatal error.
     /// </summary>
+    /// <exception cref="OperationCanceledException">The start was cancelled.</exception>
     public static async Task StartAsync(IHost host, CancellationToken cancellationToken)
     {
-        await using var stop = cancellationToken.Register(host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication);
-        await host.StartAsync(CancellationToken.None);
+        await using (cancellationToken.Register(host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication))
+        {
+            await host.StartAsync(CancellationToken.None);
+        }
+
+        // A late request to stop does not end the start, but the services already reject work.
+        if (cancellationToken.IsCancellationRequested)
+        {
+            await host.StopAsync(CancellationToken.None);
+            throw new OperationCanceledException(cancellationToken);
+        }
     }
 
     private static bool IsStopRequested(IHost? host) =>

@@ -58,6 +58,19 @@ public sealed class HostRunnerTests : IDisposable
         Assert.DoesNotContain(nameof(BackgroundService), Console, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Start_that_is_cancelled_at_its_end_stops_the_host_and_throws()
+    {
+        using var start = new CancellationTokenSource();
+        using var host = TestHost.CreateBuilder(_log).Build();
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        lifetime.ApplicationStarted.Register(start.Cancel);
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => HostRunner.StartAsync(host, start.Token));
+
+        Assert.True(lifetime.ApplicationStopped.IsCancellationRequested);
+    }
+
     private sealed class WaitingService : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Delay(Timeout.Infinite, stoppingToken);
