@@ -107,6 +107,7 @@ public static class DaprDynamoCachingExtensions
 
     private static bool IsCustomDiscriminator(ServiceDescriptor service) =>
         service.ServiceType == typeof(IApplicationDiscriminator)
+        && !service.IsKeyedService
         && service.ImplementationType?.Assembly != typeof(DataProtectionOptions).Assembly;
 
     private static string DeploymentNameOf(IServiceProvider provider)

@@ -55,6 +55,28 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
     }
 
     [Fact]
+    public void Keyed_discriminator_does_not_replace_the_application_name()
+    {
+        var cookie = ProtectorOf("Shop", Configure).Protect("ann");
+
+        Assert.Throws<CryptographicException>(() => ProtectorOf("Admin", Configure).Unprotect(cookie));
+
+        static void Configure(IDataProtectionBuilder protection) =>
+            protection.Services.AddKeyedSingleton<IApplicationDiscriminator>("north", new Tenant("north"))
+                .AddDataProtection().PersistKeysToDaprDynamo();
+    }
+
+    [Fact]
+    public void Empty_application_name_reads_data_that_was_protected_without_a_discriminator()
+    {
+        var unnamed = ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo().Services
+            .Configure<DataProtectionOptions>(static options => options.ApplicationDiscriminator = null));
+        var empty = ProtectorOf("Shop", static protection => protection.PersistKeysToDaprDynamo().SetApplicationName(""));
+
+        Assert.Equal("ann", empty.Unprotect(unnamed.Protect("ann")));
+    }
+
+    [Fact]
     public void Explicit_application_name_wins_in_either_order()
     {
         var before = ProtectorOf("Shop", static protection => protection.SetApplicationName("/app/").PersistKeysToDaprDynamo());
