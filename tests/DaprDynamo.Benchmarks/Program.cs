@@ -106,7 +106,6 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
 {
     EtcdPrograms = parsed.GetValue(etcdPrograms)!,
     UsesTypedClient = parsed.GetValue(typed),
-    IsCold = parsed.GetValue(JitWarmUp.Cold),
 }).RunAsync());
 
 Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 120 };
@@ -179,4 +178,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };
-return await root.Parse(args).InvokeAsync();
+var commandLine = root.Parse(args);
+JitWarmUp.IsSkipped = commandLine.Errors is [] && commandLine.GetValue(JitWarmUp.Cold);
+return await commandLine.InvokeAsync();

@@ -19,9 +19,6 @@ internal sealed record CompareOptions(
     IReadOnlyList<OptionalSystem> ExcludedSystems,
     bool PrintsJson)
 {
-    /// <summary>Whether the warm-up is skipped.</summary>
-    public bool IsCold { get; init; }
-
     /// <summary>The etcd programs to measure, each as a cluster of its own.</summary>
     public required IReadOnlyList<string> EtcdPrograms { get; init; }
 
@@ -87,12 +84,9 @@ internal sealed class CompareRun(CompareOptions options)
                 await system.PrepareAsync(options.Requests);
             }
 
-            if (!options.IsCold)
-            {
-                await JitWarmUp.RunAsync(
-                    () => SendBurstAsync(systems),
-                    () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
-            }
+            await JitWarmUp.RunAsync(
+                () => SendBurstAsync(systems),
+                () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
 
             for (var round = 1; round <= options.Rounds; round++)
             {

@@ -9,7 +9,7 @@ namespace DaprDynamo.Benchmarks.StateStore;
 /// <summary>The options of the <c>actors</c> benchmark.</summary>
 /// <param name="Baseline">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; null for none.</param>
 internal sealed record ActorsOptions(
-    ActorWorkload[] Workloads, PeerStore[] ExcludedStores, string? Baseline, int Connections, TimeSpan Duration, bool WarmsUp);
+    ActorWorkload[] Workloads, PeerStore[] ExcludedStores, string? Baseline, int Connections, TimeSpan Duration);
 
 /// <summary>
 /// Compares the rate and the CPU time of actors and workflows of Dapr's .NET SDK on several state stores, which take turns. A store's CPU
@@ -53,8 +53,7 @@ internal sealed class ActorsRun(ActorsOptions options)
             parsed.GetValue(excluded)!,
             parsed.GetValue(baseline)?.FullName,
             parsed.GetValue(connections),
-            TimeSpan.FromSeconds(parsed.GetValue(seconds)),
-            !parsed.GetValue(JitWarmUp.Cold))).RunAsync());
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)))).RunAsync());
         return command;
     }
 
@@ -66,10 +65,7 @@ internal sealed class ActorsRun(ActorsOptions options)
         {
             await StartStoresAsync();
             var load = new ActorLoad(_stores, options.Connections);
-            if (options.WarmsUp)
-            {
-                await WarmUpAsync(load);
-            }
+            await WarmUpAsync(load);
 
             var failures = 0L;
             foreach (var workload in options.Workloads)
@@ -122,7 +118,7 @@ internal sealed class ActorsRun(ActorsOptions options)
     private async Task<List<Result>> MeasureAsync(ActorLoad load, ActorWorkload workload)
     {
         // Work that the preparation or the previous workload left behind would count as idle use, and then be subtracted.
-        if (options.WarmsUp)
+        if (!JitWarmUp.IsSkipped)
         {
             // The flush of the prepared workflows would otherwise count towards these cheap requests.
             await Task.Delay(workload is ActorWorkload.Status or ActorWorkload.Purges ? DynamoServers.IdleFlushDelay : TimeSpan.Zero);

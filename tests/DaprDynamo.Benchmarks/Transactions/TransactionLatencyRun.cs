@@ -22,7 +22,10 @@ internal static class TransactionLatencyRun
 
     public static Command CreateCommand(Option<string[]> etcdPrograms)
     {
-        Command command = new("transaction-latency", "Compare a transaction on three keys with a conditional write") { etcdPrograms };
+        Command command = new("transaction-latency", "Compare a transaction on three keys with a conditional write")
+        {
+            etcdPrograms, JitWarmUp.Cold,
+        };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(etcdPrograms)!));
         return command;
     }

@@ -7,7 +7,7 @@ namespace DaprDynamo.Benchmarks.Workflows;
 
 /// <summary>The options of the <c>workflows</c> benchmark.</summary>
 /// <param name="Baseline">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; null for none.</param>
-internal sealed record WorkflowsOptions(ReplayWorkload[] Workloads, string? Baseline, int Nodes, int Clients, int Turns, bool IsCold);
+internal sealed record WorkflowsOptions(ReplayWorkload[] Workloads, string? Baseline, int Nodes, int Clients, int Turns);
 
 /// <summary>
 /// Compares the CPU time of packed and unpacked workflows, and of another build, which take turns. It replays Dapr's calls to the state
@@ -43,8 +43,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
             parsed.GetValue(baseline)?.FullName,
             parsed.GetValue(nodes),
             parsed.GetValue(clients),
-            parsed.GetValue(turns),
-            parsed.GetValue(JitWarmUp.Cold))).RunAsync());
+            parsed.GetValue(turns))).RunAsync());
         return command;
     }
 
@@ -90,11 +89,8 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
 
     private async Task PrepareAsync()
     {
-        if (!options.IsCold)
-        {
-            await JitWarmUp.RunAsync(
-                () => SendToAllAsync(options.Clients, static client => client.WarmUpAsync()), () => Sum(static each => each.ProcessorTime));
-        }
+        await JitWarmUp.RunAsync(
+            () => SendToAllAsync(options.Clients, static client => client.WarmUpAsync()), () => Sum(static each => each.ProcessorTime));
 
         foreach (var workload in options.Workloads)
         {
@@ -127,7 +123,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
 
     private async Task WaitForFlushesAsync()
     {
-        if (options.IsCold)
+        if (JitWarmUp.IsSkipped)
         {
             return;
         }
