@@ -90,7 +90,7 @@ Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
     requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baselines, excludedSystems, etcdPrograms, typed,
-    JitWarmUp.Cold, json,
+    ColdRun.Option, json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -178,6 +178,4 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };
-var commandLine = root.Parse(args);
-JitWarmUp.IsSkipped = commandLine.Errors is [] && commandLine.GetValue(JitWarmUp.Cold);
-return await commandLine.InvokeAsync();
+return await root.Parse(args).InvokeAsync();

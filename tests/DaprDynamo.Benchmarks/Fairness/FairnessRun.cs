@@ -38,7 +38,7 @@ internal sealed class FairnessRun(NodeCluster cluster, string folder, string hea
         Command command = new(
             "fairness", "Run a light client beside heavy ones; exit code 1 if it has a failure, or overload leaves under 0.8 of the peak")
         {
-            seconds, unnamed, node, JitWarmUp.Cold,
+            seconds, unnamed, node, ColdRun.Option,
         };
         command.SetAction((parsed, _) =>
             RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(unnamed), parsed.GetValue(node)));

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Diagnostics;
 
 namespace DaprDynamo.Benchmarks.Load;
@@ -12,12 +11,6 @@ internal static class JitWarmUp
     /// <summary>How long to send each kind of request in a burst.</summary>
     public static readonly TimeSpan BurstDuration = TimeSpan.FromSeconds(1);
 
-    /// <summary>The option of every benchmark that has a warm-up.</summary>
-    public static readonly Option<bool> Cold = new("--cold")
-    {
-        Description = "Skip the warm-up and the pauses, to check that the benchmark runs",
-    };
-
     private const int MinBursts = 4;
     private const int MaxBursts = 12;
     private const double MaxIdleCores = 0.25;
@@ -26,15 +19,12 @@ internal static class JitWarmUp
     private static readonly TimeSpan MaxPauseWhenWarm = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(60);
 
-    /// <summary>Whether the command line has <see cref="Cold"/>.</summary>
-    public static bool IsSkipped { get; set; }
-
     /// <summary>Sends bursts until the servers are idle soon after one.</summary>
     /// <param name="sendBurstAsync">Sends every kind of request to every server.</param>
     /// <param name="readProcessorTime">Returns the total CPU time that the servers have used.</param>
     public static async Task RunAsync(Func<Task> sendBurstAsync, Func<TimeSpan> readProcessorTime)
     {
-        if (IsSkipped)
+        if (ColdRun.IsRequested)
         {
             return;
         }

@@ -46,7 +46,7 @@ internal sealed class ActorsRun(ActorsOptions options)
         };
         Command command = new("actors", "Compare Dapr actors and workflows with PostgreSQL and Redis; needs daprd, placement and scheduler")
         {
-            workloads, excluded, baseline, connections, seconds, JitWarmUp.Cold,
+            workloads, excluded, baseline, connections, seconds, ColdRun.Option,
         };
         command.SetAction((parsed, _) => new ActorsRun(new(
             parsed.GetValue(workloads)!,
@@ -118,7 +118,7 @@ internal sealed class ActorsRun(ActorsOptions options)
     private async Task<List<Result>> MeasureAsync(ActorLoad load, ActorWorkload workload)
     {
         // Work that the preparation or the previous workload left behind would count as idle use, and then be subtracted.
-        if (!JitWarmUp.IsSkipped)
+        if (!ColdRun.IsRequested)
         {
             // The flush of the prepared workflows would otherwise count towards these cheap requests.
             await Task.Delay(workload is ActorWorkload.Status or ActorWorkload.Purges ? DynamoServers.IdleFlushDelay : TimeSpan.Zero);

@@ -24,7 +24,7 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
         Option<string?> program = new("--program") { Description = "The folder of another build of the state store, to run instead" };
         Command command = new("state-store", "Compare the Dapr state store with Dapr's Redis component; needs daprd")
         {
-            connections, seconds, tool, program, JitWarmUp.Cold,
+            connections, seconds, tool, program, ColdRun.Option,
         };
         command.SetAction((parsed, _) => new StateStoreRun(
             parsed.GetValue(connections),

@@ -24,7 +24,7 @@ internal static class TransactionLatencyRun
     {
         Command command = new("transaction-latency", "Compare a transaction on three keys with a conditional write")
         {
-            etcdPrograms, JitWarmUp.Cold,
+            etcdPrograms, ColdRun.Option,
         };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(etcdPrograms)!));
         return command;

@@ -36,7 +36,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
         Option<int> turns = new("--turns") { Description = "How many turns each variant has per workload", DefaultValueFactory = _ => 20 };
         Command command = new("workflows", "Compare the workflow layouts by replaying Dapr's calls; exit code 1 if a read is wrong")
         {
-            workloads, baseline, nodes, clients, turns, JitWarmUp.Cold,
+            workloads, baseline, nodes, clients, turns, ColdRun.Option,
         };
         command.SetAction((parsed, _) => new WorkflowsRun(new(
             [.. parsed.GetValue(workloads)!.SelectMany(WithPrerequisite).Distinct().Order()],
@@ -123,7 +123,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
 
     private async Task WaitForFlushesAsync()
     {
-        if (JitWarmUp.IsSkipped)
+        if (ColdRun.IsRequested)
         {
             return;
         }
