@@ -11,14 +11,6 @@ internal sealed class CleanTree : IDisposable
 {
     private static readonly string[] Outputs = ["bin", "obj", "data", "node_modules", "TestResults"];
 
-    private static readonly Dictionary<string, string> BuildVariables = new(StringComparer.Ordinal)
-    {
-        ["MSBUILDDISABLENODEREUSE"] = "1",
-        // Point the build at the system's temporary folder instead of one in this copy of the sources. The compiler server that the build
-        // starts keeps running after the copy is deleted.
-        [OperatingSystem.IsWindows() ? "TMP" : "TMPDIR"] = System.IO.Path.GetTempPath(),
-    };
-
     private readonly TempFolder _folder = new();
 
     internal CleanTree()
@@ -41,11 +33,10 @@ internal sealed class CleanTree : IDisposable
     /// <inheritdoc cref="DotnetAsync(string[])"/>
     internal async Task DotnetAsync(string[] arguments, Dictionary<string, string> variables)
     {
-        var command = $"dotnet {string.Join(' ', arguments)}";
-        var environment = BuildVariables.Concat(variables).ToDictionary();
-        await using var process = ChildProcess.StartProgram(command, "dotnet", arguments, Path, environment);
+        Dictionary<string, string> environment = new(variables) { ["MSBUILDDISABLENODEREUSE"] = "1" };
+        await using var process = ChildProcess.StartInSourceTree(arguments, Path, environment);
         var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
-        Assert.True(exitCode == 0, $"{command}\n{process.Output}");
+        Assert.True(exitCode == 0, $"{process.Name}\n{process.Output}");
     }
 
     /// <summary>Publishes a project into a folder outside the tree.</summary>

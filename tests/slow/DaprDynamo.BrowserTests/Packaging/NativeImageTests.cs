@@ -47,12 +47,10 @@ public sealed class NativeImageTests : IDisposable
     /// <returns>The command's output.</returns>
     private static async Task<string> PublishAsync(ImageRegistry registry, string project, params string[] arguments)
     {
-        await using var process = ChildProcess.StartProgram(
-            "dotnet publish",
-            "dotnet",
+        await using var process = ChildProcess.StartInSourceTree(
             ["publish", $"src/{project}", .. OptionsOfReleaseCheck, .. arguments],
             Programs.RepositoryRoot,
-            new Dictionary<string, string> { ["DOTNET_CONTAINER_INSECURE_REGISTRIES"] = registry.Name, ["TMPDIR"] = Path.GetTempPath() });
+            new Dictionary<string, string> { ["DOTNET_CONTAINER_INSECURE_REGISTRIES"] = registry.Name });
         Assert.True(await process.WaitForExitAsync(TestTimeout.LongWork) == 0, process.Output.ToString());
         return process.Output.ToString();
     }

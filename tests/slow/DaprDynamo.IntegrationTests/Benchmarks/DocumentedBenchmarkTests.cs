@@ -72,9 +72,7 @@ public sealed partial class DocumentedBenchmarkTests
 
     private static async Task<(int ExitCode, string Output)> DotnetAsync(string[] arguments)
     {
-        // Keep temporary files out of the repository. Other tests copy it, and would hang on the runtime's named pipes.
-        var variables = new Dictionary<string, string> { ["TMPDIR"] = Path.GetTempPath() };
-        await using var process = ChildProcess.StartProgram("dotnet", "dotnet", arguments, Programs.RepositoryRoot, variables);
+        await using var process = ChildProcess.StartInSourceTree(arguments, Programs.RepositoryRoot);
         return (await process.WaitForExitAsync(TestTimeout.LongWork), process.Output.ToString());
     }
 

@@ -14,6 +14,7 @@ public sealed class ChildProcess : IAsyncDisposable
     private static readonly string[] ExcludedVariablePrefixes =
         ["ASPNETCORE_", "DOTNET_URLS", "DYNAMO__", "DAPR_", "APP_", "AWS_", "CONSUL_", "OTEL_", "DOTNET_ENVIRONMENT", "URLS"];
 
+    private static readonly string TempVariable = OperatingSystem.IsWindows() ? "TMP" : "TMPDIR";
     private static readonly ConcurrentDictionary<int, Process> Running = new();
 
     private readonly Process _process;
@@ -88,6 +89,18 @@ public sealed class ChildProcess : IAsyncDisposable
         return StartProgram(name, command[0], [.. command[1..], .. arguments], workingDirectory, environment);
     }
 
+    /// <summary>
+    /// Starts a command of the .NET SDK in a source tree. Its temporary files go to the system's folder, because the compiler server
+    /// outlives the tree, and because a copy of the tree would hang on the runtime's named pipes.
+    /// </summary>
+    public static ChildProcess StartInSourceTree(
+        IReadOnlyList<string> arguments, string root, IReadOnlyDictionary<string, string>? environment = null)
+    {
+        var variables = environment?.ToDictionary() ?? [];
+        variables[TempVariable] = Path.GetTempPath();
+        return StartProgram($"dotnet {string.Join(' ', arguments)}", "dotnet", arguments, root, variables);
+    }
+
     /// <summary>Starts an executable.</summary>
     public static ChildProcess StartProgram(
         string name,
@@ -112,7 +125,7 @@ public sealed class ChildProcess : IAsyncDisposable
         }
 
         // Put temporary files in the working directory, so that they are deleted with it even if the process is killed.
-        start.Environment[OperatingSystem.IsWindows() ? "TMP" : "TMPDIR"] = workingDirectory;
+        start.Environment[TempVariable] = workingDirectory;
         foreach (var setting in start.Environment.Keys.Where(IsExcludedVariable).ToList())
         {
             start.Environment.Remove(setting);
