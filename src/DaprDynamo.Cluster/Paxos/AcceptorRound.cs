@@ -8,6 +8,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -44,6 +45,7 @@ internal abstract class AcceptorRound
     private Deadline _hedgeDeadline = Deadline.Never;
     private RoundState _majority;
     private RoundFailures? _failures;
+    private bool _dropsRecords;
 
     // The acceptors after these are contacted only if another one fails or is slow.
     private int _sentCount;
@@ -159,10 +161,24 @@ internal abstract class AcceptorRound
             response = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = merge.Versions, HasCompletePartitionCopy = true };
         }
 
+        response = _dropsRecords ? WithoutRecords(response) : response;
         slot.Response ??= nodeId != SelfId && _voteDeadline.HasPassed(Time) ? Abandoned : response;
         if (slot.Response is PeerFailure)
         {
             _failures?.Add(nodeId);
+        }
+    }
+
+    /// <summary>
+    /// Drops the records and proposals from all responses, including late ones. A slow acceptor keeps the round alive long after its
+    /// attempt, when no reservation covers them any more.
+    /// </summary>
+    internal void DropRecords()
+    {
+        _dropsRecords = true;
+        foreach (ref var slot in _slots.AsSpan())
+        {
+            slot.Response = slot.Response is null ? null : WithoutRecords(slot.Response);
         }
     }
 
@@ -255,6 +271,10 @@ internal abstract class AcceptorRound
         _host.WakeBy(deadline.Min(_hedgeDeadline).Min(Deadline.After(FailureDetector.PollInterval, Time)));
         return RoundState.Pending;
     }
+
+    private static PeerResponse WithoutRecords(PeerResponse response) => response is AcceptorResponse full
+        ? full with { Versions = DottedVersionVectorSet.Empty, Register = Register.Empty }
+        : response;
 
     private void SendToSpare(bool isHedge)
     {

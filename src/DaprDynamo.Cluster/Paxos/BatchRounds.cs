@@ -21,7 +21,9 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
             ProposerRecordSummary = basis,
         };
         var order = host.OrderForRead(batch.AcceptorIds);
-        return new(host, batch.Context, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
+        var round = new ReadRound(host, batch.Context, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
+        batch.OnRecordsRequested(round);
+        return round;
     }
 
     /// <summary>Sends the record to the replicas that, in the latest read, returned a different one or did not respond.</summary>
@@ -53,6 +55,7 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
             IsReadOnly = choice.Origin == BallotOrigin.Reused,
             IsRecovering = choice.IsRecovering,
         };
+        batch.OnRecordsRequested(round);
         return round.IsRecovering ? SendToAll(round) : round;
     }
 

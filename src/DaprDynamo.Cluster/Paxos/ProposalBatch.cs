@@ -20,6 +20,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
 {
     // The operations that have timed out or were rejected. A proposal or a trace may still refer to them.
     private List<QueuedOperation>? _removed;
+    private List<AcceptorRound>? _roundsWithLargeRecords;
 
     // The key's tombstone, as returned by the acceptors. The local store may have reaped it before the others, which
     // still reject proposals that do not include it. Each attempt therefore merges this copy into the record that it proposes.
@@ -119,6 +120,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
 
     internal void ReleaseMemory()
     {
+        DropRecordsOfAttempt();
         operations.ForEach(static queued => queued.ReleaseMemory());
         _removed?.ForEach(static queued => queued.ReleaseMemory());
     }
@@ -142,6 +144,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         {
             ReadLimitBytes = readLimitBytes,
         };
+        DropRecordsOfAttempt();
         Attempt = new(context, predecessor);
         Receipts.RequestIdsToLookUp = operations is [var only]
             ? only.ReceiptLookupIds
@@ -172,6 +175,16 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         if (Record.ValuesSizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
         {
             Attempt = Attempt with { Context = Context with { RecordSizeBytes = (int)Record.ValuesSizeBytes } };
+        }
+    }
+
+    /// <summary>Records a round that returns records. If they may be large, they are dropped when the attempt ends.</summary>
+    internal void OnRecordsRequested(AcceptorRound round)
+    {
+        if (Context.ReadLimitBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
+        {
+            _roundsWithLargeRecords ??= [];
+            _roundsWithLargeRecords.Add(round);
         }
     }
 
@@ -253,6 +266,12 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         var missed = round.Responses.Aggregate(DottedVersionVectorSet.Empty, static (all, response) => all.Merge(response.Versions));
         _reapedTombstone = missed.IsTombstone ? _reapedTombstone.Merge(missed) : _reapedTombstone;
         return missed;
+    }
+
+    private void DropRecordsOfAttempt()
+    {
+        _roundsWithLargeRecords?.ForEach(static round => round.DropRecords());
+        _roundsWithLargeRecords = null;
     }
 
     /// <summary>

@@ -164,6 +164,22 @@ public sealed class KeyProposerTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Round_that_awaits_a_slow_replica_holds_no_large_record_after_its_batch()
+    {
+        _key.LocalRecord = RivalRecord;
+        var read = _key.Submit(StrongRead, recordSizeBytes: 1024 * 1024);
+        _key.Grant(Read, A);
+        _key.Advance(TimeSpan.FromMilliseconds(10));
+        _key.Grant(Read, C);
+        var round = Assert.Single(_key.Unanswered).Round;
+
+        _key.Grant(Read, B);
+
+        Assert.Equal(RivalRecord, ResultOf(read).Versions);
+        Assert.Equal([true, true, true], round.Responses.Select(response => response.Versions.IsEmpty));
+    }
+
+    [Fact]
     public void Takeover_completes_the_proposal_of_the_earlier_proposer_first()
     {
         var unfinished = new Proposal(new(Ballot.None with { ProposerId = 1 }, Step: 1), RivalRecord, Receipts: []);

@@ -60,6 +60,8 @@ internal sealed class ScriptedProposer : IProposerHost
 
     internal bool IsIdle => _proposer.IsIdle;
 
+    internal IReadOnlyList<SentRequest> Unanswered => _unanswered;
+
     /// <summary>The most recent request.</summary>
     internal PeerRequest LastRequest { get; private set; } = Ping.Instance;
 
@@ -69,9 +71,10 @@ internal sealed class ScriptedProposer : IProposerHost
         return new(await IdleNode.CreateAsync(time, memberCount: 3), time);
     }
 
-    internal Task<AttemptResult> Submit(KeyOperation operation)
+    internal Task<AttemptResult> Submit(KeyOperation operation, int recordSizeBytes = 0)
     {
-        var queued = new QueuedOperation(new(Node.Members.Current, operation, Deadline.After(TimeSpan.FromSeconds(5), _time), null), Node);
+        var deadline = Deadline.After(TimeSpan.FromSeconds(5), _time);
+        var queued = new QueuedOperation(new(Node.Members.Current, operation, deadline, null) { RecordSizeBytes = recordSizeBytes }, Node);
         _proposer.Enqueue(queued);
         _proposer.Step();
         return queued.Task;
