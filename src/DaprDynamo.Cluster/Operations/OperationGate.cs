@@ -56,7 +56,10 @@ internal sealed class OperationGate(
         RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
     {
         using var lease = memory.Operations.CreateLease();
-        var isReserved = await lease.GrowToAsync(sizeBytesPerReplica * operation.ReplicaCount, operation.Deadline);
+
+        // An acceptor returns its uncommitted proposal beside its record.
+        var copyCount = operation.Operation.IsLinearizable ? 2 * operation.ReplicaCount : operation.ReplicaCount;
+        var isReserved = await lease.GrowToAsync(sizeBytesPerReplica * copyCount, operation.Deadline);
         return isReserved
             ? await ExecuteAsync(operation with { Memory = lease }, cancellationToken)
             : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);

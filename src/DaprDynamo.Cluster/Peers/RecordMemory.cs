@@ -16,7 +16,7 @@ internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
     /// <summary>The size of the largest record that is loaded without a reservation.</summary>
     internal int SmallSizeBytes => limits.MaxSmallRecordSizeBytes;
 
-    /// <summary>Counts one copy per replica of each record on which this node coordinates an operation.</summary>
+    /// <summary>Counts one copy per replica of each record on which this node coordinates an operation, and two with Paxos.</summary>
     internal MemoryBudget Operations { get; } = new(limits.OperationMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
 
     /// <summary>Counts the records that this node loads for other coordinators, which do not wait for a replica that lags.</summary>
