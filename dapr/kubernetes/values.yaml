@@ -62,7 +62,7 @@ nodes:
     className: ""
   resources:
     requests: {cpu: 250m, memory: 1Gi}
-    # The .NET heap can grow to half of this memory limit. There is no CPU limit, so a node can use idle CPU.
+    # The .NET heap can grow to 60% of this memory limit. There is no CPU limit, so a node can use idle CPU.
     limits: {memory: 1Gi}
   # These defaults meet the "restricted" Pod Security Standard. On OpenShift, set fsGroup to null, because OpenShift assigns user and group
   # IDs itself.

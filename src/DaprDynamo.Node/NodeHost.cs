@@ -199,7 +199,7 @@ public static class NodeHost
         services.AddSingleton(provider => CreateClusterSettings(provider.GetRequiredService<NodeOptions>()));
         services.AddSingleton(provider =>
             new BackgroundLoops(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<BackgroundLoops>>()));
-        services.AddSingleton(new MemoryPlan(ProcessLimits.MemorySizeBytes, isHeapShared: true));
+        services.AddSingleton(MemoryPlan.ForHeapLimit(ProcessLimits.MemorySizeBytes, isHeapShared: true));
         services.AddPeerTransport();
         services.AddSingleton<RecordStoreFactory>();
         services.AddSingleton<UpgradePreflight>();

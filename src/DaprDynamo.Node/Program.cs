@@ -13,4 +13,4 @@ return await HostCommand.RunAsync<NodeOptions>(
 
 // These services affect the whole process, so a node that shares its process with others does not get them.
 static void AddProcessServices(IServiceCollection services) =>
-    services.AddSingleton(new MemoryPlan(ProcessLimits.MemorySizeBytes)).AddHostedService<NativeHeapTrimmer>();
+    services.AddSingleton(MemoryPlan.ForHeapLimit(ProcessLimits.MemorySizeBytes)).AddHostedService<NativeHeapTrimmer>();

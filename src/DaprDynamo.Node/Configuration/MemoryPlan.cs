@@ -8,7 +8,7 @@ namespace DaprDynamo.Node.Configuration;
 /// of running out of memory. A small heap goes mostly to the work in progress, which does not grow with the data. Most of any further
 /// memory therefore goes to the caches, unless other nodes share the process.
 /// </summary>
-/// <param name="heapSizeBytes">The limit of the managed heap.</param>
+/// <param name="heapSizeBytes">The part of the managed heap to divide; see <see cref="ForHeapLimit"/>.</param>
 /// <param name="isHeapShared">Whether other hosts may use the heap too, as in the local cluster and in tests.</param>
 internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
 {
@@ -17,7 +17,7 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
 
     private const long MiB = 1024 * 1024;
 
-    // The heap of the smallest supported node has 128 MiB, so a part is one MiB there.
+    // The smallest supported node divides 128 MiB, so a part is one MiB there.
     private const int PartsOfHeap = 128;
 
     // Two thirds of the heap above this size are for the caches alone, up to the maximum. That keeps several nodes on one machine small.
@@ -44,6 +44,13 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
             return Math.Min(sizeBytes, maxMiB * MiB);
         }
     }
+
+    /// <summary>
+    /// Creates a plan for five sixths of the heap, in whole MiB. The collector needs the rest when all shares are in use, for garbage and
+    /// for the gaps between large values.
+    /// </summary>
+    internal static MemoryPlan ForHeapLimit(long limitBytes, bool isHeapShared = false) =>
+        new((long)Math.Round(limitBytes * 5.0 / 6 / MiB) * MiB, isHeapShared);
 
     private Share ShareOf(MemoryUse use) => use switch
     {

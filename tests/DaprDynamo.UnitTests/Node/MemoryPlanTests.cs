@@ -25,6 +25,16 @@ public sealed class MemoryPlanTests
     }
 
     [Theory]
+    [InlineData(256)]
+    [InlineData(2048)]
+    public void Plan_for_the_heap_of_a_container_divides_half_of_its_memory(long containerMiB)
+    {
+        var plan = MemoryPlan.ForHeapLimit(containerMiB * MiB * 60 / 100);
+
+        Assert.All(Enum.GetValues<MemoryUse>(), use => Assert.Equal(new MemoryPlan(containerMiB * MiB / 2)[use], plan[use]));
+    }
+
+    [Theory]
     [InlineData(128, 64)]
     [InlineData(16 * 1024, 1024)]
     public void Store_in_memory_holds_as_much_as_in_release_0_3_0(long heapMiB, long storeMiB) =>

@@ -187,7 +187,7 @@ public sealed class NodeProgramTests : IDisposable
 
         string[] names = ["Zone", "SloppyQuorum", "MaxHints", "Storage"];
         Assert.Equal(["east", "false", "7", "Memory"], names.Select(name => diagnostics.Settings[$"Dynamo:{name}"]));
-        Assert.Equal(MemorySizeBytes / 2, diagnostics.Process.HeapBytes!.Limit);
+        Assert.Equal(MemorySizeBytes * 60 / 100, diagnostics.Process.HeapBytes!.Limit);
         cluster.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Http.GetAsync(new Uri(node.Address, "/v1/cart"))).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await cluster.Http.GetAsync(new Uri(node.Address, "/v1/other"))).StatusCode);

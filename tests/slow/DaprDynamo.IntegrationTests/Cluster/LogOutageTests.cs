@@ -98,7 +98,7 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
                 "--urls", Address, "--Dynamo:PeerPort=0", $"--Dynamo:DataDirectory={Path.Combine(_folder.Path, "data")}", .. settings,
             ],
             _folder.Path,
-            // Limit the heap to half of the memory size, as the node does when it runs in a container.
+            // Limit the heap to half of the memory size, which is a little less than a node has in a container.
             new Dictionary<string, string>(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = $"0x{MemorySizeBytes / 2:x}" });
         try
         {

@@ -55,7 +55,7 @@ public sealed class SmallLimitsTests
     {
         var environment = Needs.Program("env");
         using var folder = new TempFolder();
-        // Set the heap limit to 128 MiB, which the node would use in a container with 256 MiB of memory.
+        // Set the heap limit to 128 MiB, which is less than a node has in the smallest supported container.
         await using var node = Start(folder, environment, ["DOTNET_GCHeapHardLimit=0x8000000"], "Sqlite", out var address);
         using var http = new HttpClient { BaseAddress = address, Timeout = TestTimeout.Max };
         await Poll.UntilAsync(() => IsReadyAsync(http), () => node.Output.Tail(30));

@@ -23,7 +23,7 @@ public sealed class ErrorCountUnderFaultsTests(ITestOutputHelper output)
     {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
-            // A store in memory is full at half of the heap limit.
+            // A store in memory is full below half of the heap limit.
             Storage = "memory",
             ApiTokenVariables = new Dictionary<string, string>(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "0xC000000" },
             UsesProductTimeouts = true,
