@@ -120,7 +120,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
 
     internal void ReleaseMemory()
     {
-        DropRecordsOfAttempt();
+        DropRecordsOfRounds();
         operations.ForEach(static queued => queued.ReleaseMemory());
         _removed?.ForEach(static queued => queued.ReleaseMemory());
     }
@@ -144,7 +144,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         {
             ReadLimitBytes = readLimitBytes,
         };
-        DropRecordsOfAttempt();
+        DropRecordsOfRounds();
         Attempt = new(context, predecessor);
         Receipts.RequestIdsToLookUp = operations is [var only]
             ? only.ReceiptLookupIds
@@ -178,7 +178,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         }
     }
 
-    /// <summary>Records a round that returns records. If they may be large, they are dropped when the attempt ends.</summary>
+    /// <summary>Remembers a round that may return large records, to drop them at the next vote or with the attempt.</summary>
     internal void OnRecordsRequested(AcceptorRound round)
     {
         if (Context.ReadLimitBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
@@ -199,7 +199,11 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     }
 
     /// <summary>Records the start of a prepare or an accept, after which an earlier read no longer describes the replicas.</summary>
-    internal void OnVoteRequested() => Attempt = Attempt with { Read = null };
+    internal void OnVoteRequested()
+    {
+        DropRecordsOfRounds();
+        Attempt = Attempt with { Read = null };
+    }
 
     /// <summary>
     /// Dates the attempt back to when a held proposal was read, so that replicas reject its commit if that is too long ago. Another
@@ -268,7 +272,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         return missed;
     }
 
-    private void DropRecordsOfAttempt()
+    private void DropRecordsOfRounds()
     {
         _roundsWithLargeRecords?.ForEach(static round => round.DropRecords());
         _roundsWithLargeRecords = null;
