@@ -56,9 +56,7 @@ internal sealed class OperationGate(
         RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
     {
         using var lease = memory.Operations.CreateLease();
-
-        // An acceptor returns its uncommitted proposal beside its record.
-        var copyCount = operation.Operation.IsLinearizable ? 2 * operation.ReplicaCount : operation.ReplicaCount;
+        var copyCount = operation.Operation.IsLinearizable ? RecordMemory.PaxosCopyCountOf(operation.ReplicaCount) : operation.ReplicaCount;
         var isReserved = await lease.GrowToAsync(sizeBytesPerReplica * copyCount, operation.Deadline);
         return isReserved
             ? await ExecuteAsync(operation with { Memory = lease }, cancellationToken)

@@ -76,7 +76,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 
     /// <summary>
     /// The largest record that the operation may read or compute. One that was proposed cannot start again with more memory. Recovery
-    /// and exempt steps run without a reservation, because those that hold the memory may be waiting for them.
+    /// and exempt steps run without an operation's reservation, because those that hold the memory may be waiting for them.
     /// </summary>
     internal int MaxRecordSizeBytes => WasProposed || IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true }
         ? int.MaxValue

@@ -16,11 +16,20 @@ internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
     /// <summary>The size of the largest record that is loaded without a reservation.</summary>
     internal int SmallSizeBytes => limits.MaxSmallRecordSizeBytes;
 
-    /// <summary>Counts one copy per replica of each record on which this node coordinates an operation, and two with Paxos.</summary>
+    /// <summary>Counts the replicas' copies of each record on which this node coordinates an operation.</summary>
     internal MemoryBudget Operations { get; } = new(limits.OperationMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
+
+    /// <summary>
+    /// Counts the records of the proposals that this node recovers. They cannot wait for <see cref="Operations"/>, whose holders may be
+    /// waiting for them.
+    /// </summary>
+    internal MemoryBudget Recoveries { get; } = new(limits.OperationMemorySizeBytes / 2, limits.MaxSmallRecordSizeBytes, time);
 
     /// <summary>Counts the records that this node loads for other coordinators, which do not wait for a replica that lags.</summary>
     internal MemoryBudget PeerRequests { get; } = new(limits.PeerRequestMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
+
+    /// <summary>Returns how many copies of a record Paxos may hold. Each acceptor returns an uncommitted proposal beside it.</summary>
+    internal static int PaxosCopyCountOf(int replicaCount) => 2 * replicaCount;
 
     /// <summary>Returns the size of the values that a response contains or announces.</summary>
     internal static int SizeBytesOf(PeerResponse response) => response switch

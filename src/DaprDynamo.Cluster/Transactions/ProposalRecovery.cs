@@ -16,7 +16,7 @@ namespace DaprDynamo.Cluster.Transactions;
 /// </summary>
 internal sealed class ProposalRecovery(
     NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector,
-    StepClient steps)
+    StepClient steps, LocalReplica local, RecordMemory memory)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
@@ -165,6 +165,13 @@ internal sealed class ProposalRecovery(
 
     private async Task<bool> RecoverAsync(Key key, ProposalProgress progress)
     {
+        using var lease = memory.Recoveries.CreateLease();
+        var isReserved = await ReserveAsync(lease, key);
+        if (!isReserved)
+        {
+            return false;
+        }
+
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
         var hasProposal = await registers.MayHaveProposalAsync(key);
@@ -190,6 +197,14 @@ internal sealed class ProposalRecovery(
         }
 
         return await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+    }
+
+    private async ValueTask<bool> ReserveAsync(MemoryLease lease, Key key)
+    {
+        var sizeBytes = await local.ReadSizeAsync(key, isForPaxos: true);
+        var copyCount = RecordMemory.PaxosCopyCountOf(node.Members.Current.Settings.Quorum.Replicas);
+        return sizeBytes <= memory.SmallSizeBytes
+            || await lease.GrowToAsync((long)sizeBytes * copyCount, Deadline.After(RecoveryTimeout, node.Time));
     }
 
     /// <summary>

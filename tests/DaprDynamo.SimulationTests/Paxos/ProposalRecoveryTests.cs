@@ -133,6 +133,32 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Large_proposals_are_recovered_one_after_another_if_memory_is_short()
+    {
+        var capacity = new CapacityLimits { MaxSmallRecordSizeBytes = 4, OperationMemorySizeBytes = 100 };
+        using var scenario = Scenario.Start(new StorageNodeOptions { Capacity = capacity }, nodes: 3);
+        var (ballot, first) = (new Ballot(1, 1), scenario.PreferenceList[0]);
+        var keys = Enumerable.Range(0, 1000).Select(static number => Key.FromText($"key {number}"))
+            .Where(key => scenario.Cluster.View.ProposerOrderOf(key)[0] == first.NodeId).Take(20).ToList();
+        var prepared = new HashSet<Key>();
+        scenario.PreferenceList[1].Disk.IsStalled = scenario.PreferenceList[2].Disk.IsStalled = true;
+        scenario.Cluster.Network.OnRequestSending = (from, _, request) =>
+            prepared.UnionWith(from == first.NodeId && request is PrepareRequest prepare ? [prepare.Key] : []);
+        foreach (var key in keys)
+        {
+            Put(first, key, new Register { Accepted = ProposalOf(ballot, "a large value") });
+            scenario.Send(first, new PrepareRequest(key, ballot));
+        }
+
+        scenario.RunUntil(() => prepared.Count > 0, "the first recovery begins");
+        scenario.Run(TimeSpan.FromSeconds(1));
+        Assert.Single(prepared);
+
+        scenario.PreferenceList[1].Disk.IsStalled = scenario.PreferenceList[2].Disk.IsStalled = false;
+        scenario.RunUntil(() => keys.TrueForAll(key => RegisterAt(first, key)!.Accepted is null), "all proposals are recovered");
+    }
+
+    [Fact]
     public void Recovery_on_a_full_disk_makes_the_other_replicas_promise_only_once()
     {
         var ballot = new Ballot(1, 1);
