@@ -11,7 +11,8 @@ namespace DaprDynamo.Simulation.Progress;
 /// The nodes that the <see cref="ProgressCheck"/> has healed, and what they must serve. A request is excused only by the state of its own
 /// keys, or of the keys of a transaction that has locked them.
 /// </summary>
-internal sealed class HealthyCore(SimulatedCluster cluster)
+/// <param name="messagesOutliveAnAttempt">See <see cref="ProgressOptions.MessagesOutliveAnAttempt"/>.</param>
+internal sealed class HealthyCore(SimulatedCluster cluster, bool messagesOutliveAnAttempt = true)
 {
     internal const string NoMajority = "no majority outside the faulty nodes";
     internal const string MissingData = "copies that wait for a faulty node";
@@ -53,7 +54,11 @@ internal sealed class HealthyCore(SimulatedCluster cluster)
         var proposals = ownKeys.SelectMany(key => TransactionKeys.OpenProposalsOf(key, cluster)).ToList();
         var keys = ownKeys.Union(proposals.SelectMany(open => TransactionKeys.AwaitedBy(open, cluster))).ToList();
         var partitions = probe.Kind == ProbeKind.List ? AllPartitions : keys.Select(cluster.Settings.Space.PartitionOf).Distinct();
-        var needsVotes = probe.IsLinearizable || proposals.Count > 0;
+
+        // A delete or renewal goes to the proposer while a slow replica can vote. Its attempt may then outlast a short message lifetime.
+        var mayWaitForSlowVote = probe.Kind is ProbeKind.Delete or ProbeKind.Renewal
+            && Faulty.ContainsValue(LastingFault.DiskSlow) && !messagesOutliveAnAttempt;
+        var needsVotes = probe.IsLinearizable || proposals.Count > 0 || mayWaitForSlowVote;
         var mayLackData = IsMemberMissing;
         return probe switch
         {

@@ -47,7 +47,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     private readonly ProbeClient _client = new(simulator, options.MaxEvents);
     private readonly List<string> _violations = [];
     private readonly List<Key> _keys = [];
-    private readonly HealthyCore _core = new(cluster);
+    private readonly HealthyCore _core = new(cluster, ProgressOptions.MessagesOutliveAnAttempt(options));
     private readonly List<CheckVerdict> _verdicts = [];
 
     // One entry for each probe of the current phase, which is null if the probe was judged.
