@@ -165,13 +165,6 @@ internal sealed class ProposalRecovery(
 
     private async Task<bool> RecoverAsync(Key key, ProposalProgress progress)
     {
-        using var lease = memory.Recoveries.CreateLease();
-        var isReserved = await ReserveAsync(lease, key);
-        if (!isReserved)
-        {
-            return false;
-        }
-
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
         var hasProposal = await registers.MayHaveProposalAsync(key);
@@ -196,7 +189,9 @@ internal sealed class ProposalRecovery(
             }
         }
 
-        return await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+        // Reserve only now. Unlocking has an operation's reservation, and its wait for a missing majority would hold up other keys.
+        using var lease = memory.Recoveries.CreateLease();
+        return await ReserveAsync(lease, key) && await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
     }
 
     private async ValueTask<bool> ReserveAsync(MemoryLease lease, Key key)

@@ -6,6 +6,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Transactions;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 
@@ -14,6 +15,9 @@ namespace DaprDynamo.SimulationTests.Paxos;
 /// <summary>Tests that the background recovery of proposals does not preempt a healthy proposer.</summary>
 public sealed class ProposalRecoveryTests : IDisposable
 {
+    private static readonly StorageNodeOptions LittleMemory =
+        new() { Capacity = new() { MaxSmallRecordSizeBytes = 4, OperationMemorySizeBytes = 100 } };
+
     private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
 
     private SimulatedNode First => _scenario.PreferenceList[0];
@@ -135,8 +139,7 @@ public sealed class ProposalRecoveryTests : IDisposable
     [Fact]
     public void Large_proposals_are_recovered_one_after_another_if_memory_is_short()
     {
-        var capacity = new CapacityLimits { MaxSmallRecordSizeBytes = 4, OperationMemorySizeBytes = 100 };
-        using var scenario = Scenario.Start(new StorageNodeOptions { Capacity = capacity }, nodes: 3);
+        using var scenario = Scenario.Start(LittleMemory, nodes: 3);
         var (ballot, first) = (new Ballot(1, 1), scenario.PreferenceList[0]);
         var keys = Enumerable.Range(0, 1000).Select(static number => Key.FromText($"key {number}"))
             .Where(key => scenario.Cluster.View.ProposerOrderOf(key)[0] == first.NodeId).Take(20).ToList();
@@ -156,6 +159,35 @@ public sealed class ProposalRecoveryTests : IDisposable
 
         scenario.PreferenceList[1].Disk.IsStalled = scenario.PreferenceList[2].Disk.IsStalled = false;
         scenario.RunUntil(() => keys.TrueForAll(key => RegisterAt(first, key)!.Accepted is null), "all proposals are recovered");
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
+    public void Locked_large_keys_without_a_majority_leave_the_memory_for_recovery_to_others()
+    {
+        using var scenario = Scenario.Start(LittleMemory);
+        var (ballot, nodes, view) = (new Ballot(1, 1), scenario.PreferenceList, scenario.Cluster.View);
+        var keys = Enumerable.Range(0, 5000).Select(static number => Key.FromText($"key {number}")).ToList();
+        var stuck = keys.Where(key => view.ProposerOrderOf(key).SequenceEqual(view.ProposerOrderOf(Scenario.SomeKey))).Take(40);
+        var healthy = keys.FindAll(key =>
+            view.ProposerOrderOf(key) is var ids && ids[0] == nodes[0].NodeId && !ids.Contains(nodes[1].NodeId));
+        var attemptId = scenario.Begin(healthy[0]);
+        foreach (var key in stuck)
+        {
+            scenario.Lock(key, "a large value", anchor: healthy[0], attemptId);
+        }
+
+        nodes[1].Crash();
+        nodes[2].Process!.Pause();
+        scenario.Run(TimeSpan.FromSeconds(20));
+
+        foreach (var key in healthy.Skip(1).Take(5))
+        {
+            Put(nodes[0], key, new Register { Accepted = ProposalOf(ballot, "a large value") });
+            scenario.Send(nodes[0], new PrepareRequest(key, ballot));
+            scenario.Run(TimeSpan.FromSeconds(1.75));
+            Assert.Null(RegisterAt(nodes[0], key)!.Accepted);
+        }
     }
 
     [Fact]
