@@ -57,7 +57,7 @@ internal sealed class HealthyCore(SimulatedCluster cluster, bool messagesOutlive
 
         // A delete or renewal goes to the proposer while a slow replica can vote. Its attempt may then outlast a short message lifetime.
         var mayWaitForSlowVote = probe.Kind is ProbeKind.Delete or ProbeKind.Renewal
-            && Faulty.ContainsValue(LastingFault.DiskSlow) && !messagesOutliveAnAttempt;
+            && !messagesOutliveAnAttempt && HasSlowVoter(cluster.Settings.Space.PartitionOf(probe.Key));
         var needsVotes = probe.IsLinearizable || proposals.Count > 0 || mayWaitForSlowVote;
         var mayLackData = IsMemberMissing;
         return probe switch
@@ -80,6 +80,8 @@ internal sealed class HealthyCore(SimulatedCluster cluster, bool messagesOutlive
     /// <summary>A new owner votes before it has its copy, because each round also needs a majority of the old owners.</summary>
     private static bool CanVote(SimulatedNode node, int partition) => node.Engine is { NotServingReason: null } engine
         && (engine.Admin.HasCompleteCopy(partition) || engine.Membership.Current.Ring.IsBeingAcquiredBy(node.NodeId, partition));
+
+    private bool HasSlowVoter(int partition) => Faulty.Any(pair => pair.Value == LastingFault.DiskSlow && CanVote(pair.Key, partition));
 
     private bool HasExpiry(Key key) => cluster.Nodes.Select(static node => node.Disk.DurableStore)
         .SelectMany(store => StoredPages.ProposedRecordOf(store, key).Siblings
