@@ -310,10 +310,12 @@ public sealed class CombiningTests : IClassFixture<RunningStore>, IDisposable
     /// <summary>Starts a write that stays in flight until <see cref="UnblockAsync"/>, so that later writes queue up.</summary>
     private Task<Versioned<int>> BlockWritesAsync() => _client.OverwriteAsync(BlockerKey, 0);
 
-    private Task UnblockAsync(Task blocker)
+    /// <summary>Blocks the key again only when the call has ended, because its request may arrive late, or be repeated.</summary>
+    private async Task UnblockAsync(Task blocker)
     {
-        Interlocked.Exchange(ref _unblocked, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
-        return blocker;
+        _unblocked.SetResult();
+        await blocker;
+        _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     private async Task<(Task First, Task Second)> SendTwoWritesWhileSingleRequestsFailAsync()
