@@ -90,6 +90,8 @@ public sealed class LateCallTests(RunningStore store) : IClassFixture<RunningSto
     [Fact]
     public async Task Renewal_whose_hedge_has_won_does_not_extend_the_next_value()
     {
+        // A hedge that missed its limit would be repeated with the whole timeout, for which the next call would then wait.
+        _node.LimitsPassedWrites = false;
         var client = Connect(alias: new UriBuilder(store.Address) { Host = "localhost" }.Uri);
         await client.OverwriteAsync(_key, "first", ttl: Hour);
         _node.HoldsWrites = true;

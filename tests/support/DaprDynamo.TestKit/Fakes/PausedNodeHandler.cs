@@ -20,6 +20,9 @@ public sealed class PausedNodeHandler() : DelegatingHandler(new SocketsHttpHandl
         set => _holdsWrites = value;
     }
 
+    /// <summary>Whether a write that is not held keeps its limit, which a busy machine can miss.</summary>
+    public bool LimitsPassedWrites { get; set; } = true;
+
     public IReadOnlyList<HttpRequestMessage> Held => [.. _held.Select(static each => each.Request)];
 
     /// <summary>The number of writes that were sent without being held.</summary>
@@ -54,6 +57,11 @@ public sealed class PausedNodeHandler() : DelegatingHandler(new SocketsHttpHandl
         if (!isWrite || !HoldsWrites)
         {
             Interlocked.Add(ref _passedWriteCount, isWrite ? 1 : 0);
+            if (!LimitsPassedWrites)
+            {
+                request.Headers.Remove(KeyApi.NotAfterHeader);
+            }
+
             return await base.SendAsync(request, cancellationToken);
         }
 
