@@ -270,7 +270,9 @@ public sealed class CombiningTests : IClassFixture<RunningStore>, IDisposable
         };
         var router = new ClusterRouter(() => _http, _options, _time, logger: null);
         var patient = new DaprDynamoClient(_http, _options, router, _time);
-        var hasty = new DaprDynamoClient(_http, _options with { TimeoutMs = 1 }, router, _time);
+
+        // The timeout runs in real time, and must not pass before the call has entered the queue.
+        var hasty = new DaprDynamoClient(_http, _options with { TimeoutMs = 1000 }, router, _time);
         var blocker = patient.OverwriteAsync(BlockerKey, 0);
 
         var queued = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => hasty.OverwriteAsync(_key + "-queued", 1));
