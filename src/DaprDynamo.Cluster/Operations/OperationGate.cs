@@ -56,8 +56,8 @@ internal sealed class OperationGate(
         RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
     {
         using var lease = memory.Operations.CreateLease();
-        var copyCount = operation.Operation.IsLinearizable ? RecordMemory.PaxosCopyCountOf(operation.ReplicaCount) : operation.ReplicaCount;
-        var isReserved = await lease.GrowToAsync(sizeBytesPerReplica * copyCount, operation.Deadline);
+        var isReserved = await memory.ReserveCopiesAsync(
+            lease, sizeBytesPerReplica, operation.ReplicaCount, operation.Operation.IsLinearizable, operation.Deadline);
         return isReserved
             ? await ExecuteAsync(operation with { Memory = lease }, cancellationToken)
             : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);

@@ -28,9 +28,6 @@ internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
     /// <summary>Counts the records that this node loads for other coordinators, which do not wait for a replica that lags.</summary>
     internal MemoryBudget PeerRequests { get; } = new(limits.PeerRequestMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
 
-    /// <summary>Returns how many copies of a record Paxos may hold. Each acceptor returns an uncommitted proposal beside it.</summary>
-    internal static int PaxosCopyCountOf(int replicaCount) => 2 * replicaCount;
-
     /// <summary>Returns the size of the values that a response contains or announces.</summary>
     internal static int SizeBytesOf(PeerResponse response) => response switch
     {
@@ -45,6 +42,12 @@ internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
     /// </summary>
     internal static int LimitFor(int expectedSizeBytes, CapacityLimits limits) =>
         (int)Math.Clamp(expectedSizeBytes * 9L / 8, limits.MaxSmallRecordSizeBytes, int.MaxValue);
+
+    /// <summary>Reserves the replicas' copies of a record, unless it is small.</summary>
+    /// <param name="isForPaxos">Whether the replicas may also return an uncommitted proposal of that size.</param>
+    /// <returns>False if the memory has not become available in time.</returns>
+    internal ValueTask<bool> ReserveCopiesAsync(MemoryLease lease, long sizeBytes, int replicaCount, bool isForPaxos, Deadline deadline) =>
+        sizeBytes <= SmallSizeBytes ? new(true) : lease.GrowToAsync(sizeBytes * replicaCount * (isForPaxos ? 2 : 1), deadline);
 
     /// <inheritdoc cref="LimitFor(int, CapacityLimits)"/>
     internal int LimitFor(int expectedSizeBytes) => LimitFor(expectedSizeBytes, limits);

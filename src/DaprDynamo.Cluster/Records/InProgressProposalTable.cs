@@ -12,6 +12,9 @@ internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBa
     /// <inheritdoc cref="Proposal.Role"/>
     internal TransactionRole? Role { get; init; }
 
+    /// <inheritdoc cref="Proposal.SizeBytes"/>
+    internal int SizeBytes { get; init; }
+
     internal ProposalProgress Max(ProposalProgress other) => (Id > other.Id ? this : other) with
     {
         PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber),
@@ -40,7 +43,11 @@ internal sealed class InProgressProposalTable
             var isTracked = _progressByKey.TryGetValue(key, out var tracked);
             if (register.Accepted is { } accepted)
             {
-                var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number) { Role = accepted.Role };
+                var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number)
+                {
+                    Role = accepted.Role,
+                    SizeBytes = accepted.SizeBytes,
+                };
                 _progressByKey[key] = isTracked ? tracked.Max(progress) : progress;
             }
             else if (isTracked && (tracked.Id <= register.LastCommittedProposalId || tracked.Id == endedId))

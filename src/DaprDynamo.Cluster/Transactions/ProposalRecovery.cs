@@ -191,15 +191,10 @@ internal sealed class ProposalRecovery(
 
         // Reserve only now. Unlocking has an operation's reservation, and its wait for a missing majority would hold up other keys.
         using var lease = memory.Recoveries.CreateLease();
-        return await ReserveAsync(lease, key) && await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
-    }
-
-    private async ValueTask<bool> ReserveAsync(MemoryLease lease, Key key)
-    {
-        var sizeBytes = await local.ReadSizeAsync(key, isForPaxos: true);
-        var copyCount = RecordMemory.PaxosCopyCountOf(node.Members.Current.Settings.Quorum.Replicas);
-        return sizeBytes <= memory.SmallSizeBytes
-            || await lease.GrowToAsync((long)sizeBytes * copyCount, Deadline.After(RecoveryTimeout, node.Time));
+        var sizeBytes = Math.Max(progress.SizeBytes, await local.ReadSizeAsync(key, isForPaxos: false));
+        var isReserved = await memory.ReserveCopiesAsync(
+            lease, sizeBytes, node.Members.Current.Settings.Quorum.Replicas, isForPaxos: true, Deadline.After(RecoveryTimeout, node.Time));
+        return isReserved && await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
     }
 
     /// <summary>

@@ -122,7 +122,7 @@ internal enum MemoryUse
     /// <summary>One record for each admitted request. It determines up to which size a record needs no reservation.</summary>
     SmallRecords,
 
-    /// <summary>The large records of the operations that the node coordinates.</summary>
+    /// <summary>The large records of the operations that the node coordinates. Recoveries may briefly take half as much again.</summary>
     Operations,
 
     /// <summary>The large records that the node loads for other coordinators.</summary>
