@@ -126,7 +126,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness,
             peers.LargeMessages, peers.Processes, Indexes);
         var proposalRecovery = new ProposalRecovery(
-            node, local.Registers, local.Pending, _proposer, peers.Detector, steps, localReplica, memory);
+            node, local.Registers, local.Pending, _proposer, selector, steps, localReplica, memory);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, peers.LargeMessages, forHeartbeats);
 
         // These loops use the stored records, or rely on the stored membership.

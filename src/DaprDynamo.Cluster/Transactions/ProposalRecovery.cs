@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
@@ -15,7 +16,7 @@ namespace DaprDynamo.Cluster.Transactions;
 /// that they do not preempt each other.
 /// </summary>
 internal sealed class ProposalRecovery(
-    NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector,
+    NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, CoordinatorSelector selector,
     StepClient steps, LocalReplica local, RecordMemory memory)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -165,6 +166,13 @@ internal sealed class ProposalRecovery(
 
     private async Task<bool> RecoverAsync(Key key, ProposalProgress progress)
     {
+        // A large record would hold its memory until each attempt times out, and so crowd out the keys that have a majority.
+        var sizeBytes = Math.Max(progress.SizeBytes, await local.ReadSizeAsync(key, isForPaxos: false));
+        if (sizeBytes > memory.SmallSizeBytes && !Majority.IsReachedBy(node.Members.Current.WriteGroupsOf(key), selector.IsWorking))
+        {
+            return false;
+        }
+
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
         var hasProposal = await registers.MayHaveProposalAsync(key);
@@ -189,9 +197,8 @@ internal sealed class ProposalRecovery(
             }
         }
 
-        // Reserve only now. Unlocking has an operation's reservation, and its wait for a missing majority would hold up other keys.
+        // Reserve only now, because unlocking has an operation's reservation.
         using var lease = memory.Recoveries.CreateLease();
-        var sizeBytes = Math.Max(progress.SizeBytes, await local.ReadSizeAsync(key, isForPaxos: false));
         var isReserved = await memory.ReserveCopiesAsync(
             lease, sizeBytes, node.Members.Current.Settings.Quorum.Replicas, isForPaxos: true, Deadline.After(RecoveryTimeout, node.Time));
         return isReserved && await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
@@ -222,7 +229,7 @@ internal sealed class ProposalRecovery(
 
     /// <summary>How many live replicas precede this node as the key's proposer.</summary>
     private int CountPrecedingLiveReplicas(ClusterView view, Key key) =>
-        view.ProposerOrderOf(key).TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
+        view.ProposerOrderOf(key).TakeWhile(nodeId => nodeId != node.SelfId).Count(selector.IsReachable);
 
     /// <summary>A key's in-progress proposal.</summary>
     /// <param name="Progress">The proposal's ID and the promised ballot.</param>

@@ -163,12 +163,13 @@ public sealed class ProposalRecoveryTests : IDisposable
 
     [Fact]
     [Trait("Tier", "Second")]
-    public void Locked_large_keys_without_a_majority_leave_the_memory_for_recovery_to_others()
+    public void Locked_large_keys_without_a_majority_leave_the_memory_to_other_keys()
     {
         using var scenario = Scenario.Start(LittleMemory);
         var (ballot, nodes, view) = (new Ballot(1, 1), scenario.PreferenceList, scenario.Cluster.View);
         var keys = Enumerable.Range(0, 5000).Select(static number => Key.FromText($"key {number}")).ToList();
-        var stuck = keys.Where(key => view.ProposerOrderOf(key).SequenceEqual(view.ProposerOrderOf(Scenario.SomeKey))).Take(40);
+        var stuck = keys
+            .Where(key => view.ProposerOrderOf(key).All(view.ProposerOrderOf(Scenario.SomeKey).Contains)).Take(40).ToList();
         var healthy = keys.FindAll(key =>
             view.ProposerOrderOf(key) is var ids && ids[0] == nodes[0].NodeId && !ids.Contains(nodes[1].NodeId));
         var attemptId = scenario.Begin(healthy[0]);
@@ -180,6 +181,9 @@ public sealed class ProposalRecoveryTests : IDisposable
         nodes[1].Crash();
         nodes[2].Process!.Pause();
         scenario.Run(TimeSpan.FromSeconds(20));
+        var attempted = new HashSet<Key>();
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) => attempted.UnionWith(
+            (request is RequestBundle bundle ? bundle.Requests : [request]).OfType<IAcceptorRequest>().Select(static each => each.Key));
 
         foreach (var key in healthy.Skip(1).Take(5))
         {
@@ -188,6 +192,10 @@ public sealed class ProposalRecoveryTests : IDisposable
             scenario.Run(TimeSpan.FromSeconds(1.75));
             Assert.Null(RegisterAt(nodes[0], key)!.Accepted);
         }
+
+        Assert.Equal(healthy.Skip(1).Take(5).ToHashSet(), attempted);
+        nodes[2].Process!.Resume();
+        scenario.RunUntil(() => stuck.TrueForAll(key => RegisterAt(nodes[0], key)?.Accepted is null), "the keys are unlocked");
     }
 
     [Fact]
