@@ -111,4 +111,26 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
 
         Assert.Contains(Nodes, node => node != leaver && Scenario.StoredAt(node).IsLive);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Leave_waits_until_restored_members_have_copied_its_data_again(bool isDeclared)
+    {
+        Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        var leaver = Sim.PreferenceList[0];
+        var restored = Nodes.Zip(Snapshot(count: 4)).Where(pair => pair.First != leaver).ToList();
+        Put(leaver, Scenario.SomeKey, quorum: 3);
+        Sim.Leave(leaver);
+        var release = Sim.HoldRingChangeAtSwitch(leaver);
+
+        Nodes.ForEach(node => node.Crash());
+        release();
+        restored.ForEach(pair => pair.First.RestoreDisk(pair.Second, isDeclared));
+        Nodes.ForEach(node => node.Start());
+        Sim.RunUntil(() => leaver.RecordOf(leaver) is { State: MemberState.Left }, "the node has left");
+
+        Assert.Contains(restored, pair => Scenario.StoredAt(pair.First).IsLive);
+    }
 }
