@@ -35,7 +35,7 @@ internal sealed class RingMaintenance
         var copy = new PartitionCopier(node, peers.Statuses, Transfer, barrier);
         var copyRepair = new IncompleteCopyRepair(node, peers.Detector, Transfer);
         OwnershipTransfer = new OwnershipTransfer(node, local.Hints, barrier, copy, copyRepair, leaveHandoff);
-        Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
+        Leases = new RingChangeLeases(node.Members, peers.Detector, peers.Statuses, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
         var leader = new RingChangeLeader(
             node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, leaveHandoff, local.Hints);

@@ -18,6 +18,10 @@ internal sealed class PeerStatusTable(TimeProvider time)
     /// <summary>The peer's latest response; null if it has not responded yet.</summary>
     internal Pong? LatestOf(string nodeId) => _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.Pong;
 
+    /// <summary>Returns whether a peer with a working disk is copying lost data again, or has yet to rule out a restore.</summary>
+    internal bool IsRecovering(string nodeId) =>
+        LatestOf(nodeId) is { Health.Disk: DiskState.Healthy } and ({ Health.IsRefilling: true } or { BlocksRequesterRecords: true });
+
     /// <summary>Returns whether the peer has responded to a heartbeat that was sent at or after a timestamp.</summary>
     internal bool HasRespondedSince(string nodeId, long timestamp) =>
         _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.SentAt >= timestamp;

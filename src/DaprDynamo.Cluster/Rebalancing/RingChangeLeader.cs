@@ -217,15 +217,6 @@ internal sealed class RingChangeLeader(
         return sourceId is null ? "" : $" {sourceId} does not respond, and is skipped after Dynamo:DownAfterSeconds.";
     }
 
-    /// <summary>
-    /// Finds a member that has lost data, or has yet to rule that out. This node may then hold the last copy. The recovery may need all
-    /// members and a working disk. Waiting without them would deadlock, because no member can be removed during a leave.
-    /// </summary>
-    private string? FindRecoveringMember(ClusterView view) => view.MemberIds.Any(barrier.IsDown)
-        ? null
-        : view.MemberIds.FirstOrDefault(nodeId => nodeId != node.SelfId && statuses.LatestOf(nodeId) is { Health.Disk: DiskState.Healthy }
-            and ({ Health.IsRefilling: true } or { BlocksRequesterRecords: true }));
-
     /// <summary>Checks that no data leaves with a leaving node. Each of its hints may be one of the W copies of a write.</summary>
     private async Task<Approval> ApproveFinishAsync(MemberRecord change)
     {
@@ -234,7 +225,9 @@ internal sealed class RingChangeLeader(
             return Approval.Granted;
         }
 
-        if (FindRecoveringMember(node.Members.Current) is { } recoveringId)
+        // This node may hold the last copy of what a member has lost since it was copied.
+        var recoveringId = node.Members.Current.MemberIds.FirstOrDefault(id => !barrier.IsDown(id) && statuses.IsRecovering(id));
+        if (recoveringId is not null)
         {
             return Approval.Denied($"{recoveringId} is still checking or copying its data, and may need this node's.");
         }

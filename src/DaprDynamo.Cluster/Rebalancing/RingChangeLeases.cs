@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// approves a proposal only if it computes the same resulting ring as the proposer. It then grants the proposer a short lease, during which
 /// it rejects all other proposers.
 /// </summary>
-internal sealed class RingChangeLeases(MemberTable table, FailureDetector detector, TimeProvider time)
+internal sealed class RingChangeLeases(MemberTable table, FailureDetector detector, PeerStatusTable statuses, TimeProvider time)
 {
     /// <summary>How long this node rejects other ring change proposals after it has approved one.</summary>
     internal static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
@@ -133,16 +133,18 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     {
         var isTakeover = view.ChangingMembers.Any(record => record.NodeId == request.Proposed.NodeId);
         var isStuck = running is { RingChangePhase: ChangePhase.Switched, IsRemoved: false }
-            && (!RingChangeBarrier.IsMajority(view, IsAlive) || (MayBeRecoveringLeaver(running) && !IsAlive(request.Proposed.NodeId)));
+            && (!RingChangeBarrier.IsMajority(view, IsAlive) || (MayAwaitRecovery(view, running) && !IsAlive(request.Proposed.NodeId)));
         return !isTakeover && !(isStuck && request.IsForced);
     }
 
     /// <summary>
-    /// A leaving node that has lost data must purge, refill and push before it finishes, and each of these can need a member that is down.
-    /// Only that node knows whether it has, so the others leave the rejection to its vote.
+    /// A leave finishes only when each node that has lost data has purged and refilled, which can need a member that is down. Only the
+    /// leaving node knows whether it waits for that, so the others leave the rejection to its vote.
     /// </summary>
-    private bool MayBeRecoveringLeaver(MemberRecord running) => running.State == MemberState.Leaving
-        && (running.NodeId == table.SelfId ? table.Recovery.State.HasLostData : IsAlive(running.NodeId));
+    private bool MayAwaitRecovery(ClusterView view, MemberRecord running) => running.State == MemberState.Leaving
+        && (running.NodeId == table.SelfId
+            ? table.Recovery.State.HasLostData || view.MemberIds.Any(statuses.IsRecovering)
+            : IsAlive(running.NodeId));
 
     /// <summary>
     /// New members that respond and are not blocked join in the order of their IDs. A replacement skips that queue, because the joins

@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
 
@@ -113,24 +115,52 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Leave_waits_until_restored_members_have_copied_its_data_again(bool isDeclared)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(false, 15)]
+    [InlineData(true, 15)]
+    public void Leave_waits_until_restored_members_have_copied_its_data_again(bool isDeclared, int secondsBetweenStarts)
+    {
+        var (leaver, restored) = RestoreOthersInLastStepOfLeave(isDeclared);
+
+        foreach (var node in restored.Prepend(leaver))
+        {
+            node.Start();
+            Sim.Run(TimeSpan.FromSeconds(secondsBetweenStarts));
+        }
+
+        Sim.RunUntil(() => leaver.RecordOf(leaver) is { State: MemberState.Left }, "the node has left");
+        Assert.Contains(restored, node => Scenario.StoredAt(node).IsLive);
+    }
+
+    [Fact]
+    public void Leave_that_waits_for_restored_members_admits_the_forced_removal_of_a_dead_one()
+    {
+        var (leaver, restored) = RestoreOthersInLastStepOfLeave(isDeclared: true);
+        Sim.Destroy(restored[2]);
+        Nodes.ForEach(node => node.Start());
+        Sim.Run(LongerThanAnyTimeout * 2);
+        Assert.Equal(MemberState.Leaving, leaver.RecordOf(leaver)!.State);
+
+        Assert.IsType<RingChangeStarted>(Sim.Remove(leaver, restored[2].NodeId, isForced: true));
+
+        Sim.RunUntil(() => Sim.Cluster.View is { MemberIds.Length: 2, Ring.IsChanging: false }, "both ring changes have ended");
+        Assert.Contains(restored.Take(2), node => Scenario.StoredAt(node).IsLive);
+    }
+
+    /// <summary>Leaves all nodes stopped, and only the leaving one with the value of <see cref="Scenario.SomeKey"/>.</summary>
+    private (SimulatedNode Leaver, List<SimulatedNode> Restored) RestoreOthersInLastStepOfLeave(bool isDeclared)
     {
         Sim.Join();
         Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
         var leaver = Sim.PreferenceList[0];
-        var restored = Nodes.Zip(Snapshot(count: 4)).Where(pair => pair.First != leaver).ToList();
+        var copies = Nodes.Zip(Snapshot(count: 4)).Where(pair => pair.First != leaver).ToList();
         Put(leaver, Scenario.SomeKey, quorum: 3);
         Sim.Leave(leaver);
         var release = Sim.HoldRingChangeAtSwitch(leaver);
-
         Nodes.ForEach(node => node.Crash());
         release();
-        restored.ForEach(pair => pair.First.RestoreDisk(pair.Second, isDeclared));
-        Nodes.ForEach(node => node.Start());
-        Sim.RunUntil(() => leaver.RecordOf(leaver) is { State: MemberState.Left }, "the node has left");
-
-        Assert.Contains(restored, pair => Scenario.StoredAt(pair.First).IsLive);
+        copies.ForEach(pair => pair.First.RestoreDisk(pair.Second, isDeclared));
+        return (leaver, copies.ConvertAll(pair => pair.First));
     }
 }
