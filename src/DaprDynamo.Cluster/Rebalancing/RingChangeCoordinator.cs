@@ -313,7 +313,7 @@ internal sealed class RingChangeCoordinator(
 
     private async Task<RingChangeResult> LeaveAsync(ClusterView view, MemberRecord own)
     {
-        if (view.Ring.OldRing.Members.Length < 2)
+        if (view.Ring.NewRing.Members.Length < 2)
         {
             return new RingChangeRejected("The last member cannot leave.");
         }

@@ -126,6 +126,22 @@ public class LeavingMemberTests
         Assert.Contains(scenario.Cluster.Nodes, node => node != leaver && Scenario.StoredAt(node).IsLive);
     }
 
+    [Fact]
+    public void Last_member_stays_if_it_is_asked_to_leave_during_the_leave_of_the_other()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2);
+        var (first, last) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        scenario.Leave(first);
+        var release = scenario.HoldRingChangeAtSwitch(first);
+
+        scenario.Leave(last);
+        scenario.Run(TimeSpan.FromSeconds(2));
+        release();
+
+        scenario.RunUntil(() => !scenario.Cluster.View.Ring.IsChanging, "the first node has left");
+        Assert.Equal([last.NodeId], scenario.Cluster.View.MemberIds.ToList());
+    }
+
     private static void LoseDiskAfterSwitch(Scenario scenario, SimulatedNode leaver, List<SimulatedNode> dead)
     {
         Assert.True(scenario.Put(leaver, "kept", VersionVector.Empty, quorum: 3).HasWritten);
