@@ -296,16 +296,13 @@ internal sealed class RingChangeCoordinator(
             return ToStepResult(await JoinAsync(view, own));
         }
 
-        if (_isLeaveRequested && own is { State: MemberState.Ready, RingChangePhase: ChangePhase.None })
-        {
-            return ToStepResult(await LeaveAsync(view, own));
-        }
+        var isLeavePending = _isLeaveRequested && own is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
+        var step = isLeavePending ? ToStepResult(await LeaveAsync(view, own)) : StepResult.Done;
 
-        // No ring change is pending. If this node has inherited tokens from a member that left, write them into this node's own member
-        // record.
+        // A member that has left cannot rejoin until its tokens are in its successors' records, so adopt them even while a leave waits.
         await node.Members.UpdateMembersAsync(latest =>
             RingPlans.AdoptTransferredTokens([.. latest.Members.Values], latest.Members[node.SelfId]) is { } updated ? [updated] : []);
-        return StepResult.Done;
+        return step;
     }
 
     private static StepResult ToStepResult(RingChangeResult result) =>
@@ -315,6 +312,13 @@ internal sealed class RingChangeCoordinator(
     {
         if (view.Ring.NewRing.Members.Length < 2)
         {
+            // Once the node is alone, drop the request. Otherwise it would leave as soon as another node has joined.
+            if (!view.Ring.IsChanging)
+            {
+                _isLeaveRequested = false;
+                node.Logger.LogWarning("{NodeId} has cancelled its leave, because it is the last member", node.SelfId);
+            }
+
             return new RingChangeRejected("The last member cannot leave.");
         }
 

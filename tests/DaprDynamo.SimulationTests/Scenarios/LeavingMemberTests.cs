@@ -140,6 +140,25 @@ public class LeavingMemberTests
 
         scenario.RunUntil(() => !scenario.Cluster.View.Ring.IsChanging, "the first node has left");
         Assert.Equal([last.NodeId], scenario.Cluster.View.MemberIds.ToList());
+        scenario.RunUntil(() => !last.Engine!.Admin.IsLeaveRequested, "the last member has dropped its request");
+    }
+
+    [Fact]
+    public void Member_rejoins_while_the_leave_of_its_successor_is_waiting()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (first, successor) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        scenario.Leave(first);
+        var release = scenario.HoldRingChangeAtSwitch(first);
+        _ = scenario.Cluster.Network.Conditions.Block((from, _, request) => from == successor.NodeId && request is PrepareChange);
+        scenario.Leave(successor);
+        release();
+        scenario.RunUntil(() => first.Engine!.Admin.HasLeftCluster, "the first node has left");
+
+        first.Crash();
+        first.Start();
+
+        scenario.RunUntil(() => first.RecordOf(first) is { State: not MemberState.Left }, "the first node begins to rejoin");
     }
 
     private static void LoseDiskAfterSwitch(Scenario scenario, SimulatedNode leaver, List<SimulatedNode> dead)
