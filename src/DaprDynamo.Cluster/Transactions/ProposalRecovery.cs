@@ -34,6 +34,8 @@ internal sealed class ProposalRecovery(
 
     // Also its own lock, because inquiries add to it concurrently.
     private readonly HashSet<ulong> _endedAttemptIds = [];
+    private readonly RecoveryBackoff<ulong> _inquiryBackoff = new(node.Time);
+    private readonly RecoveryBackoff<Key> _recoveryBackoff = new(node.Time);
     private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
@@ -46,6 +48,7 @@ internal sealed class ProposalRecovery(
             await loop.DelayAsync(PollInterval, stopping);
             var due = FindKeysDueForRecovery();
             ForgetResolvedAttempts();
+            _recoveryBackoff.ForgetAllExcept(_pending.Keys);
             foreach (var key in due)
             {
                 Schedule(key, inquiries, recoveries);
@@ -84,13 +87,12 @@ internal sealed class ProposalRecovery(
     /// </summary>
     private void ForgetResolvedAttempts()
     {
+        var roles = _pending.Values.Select(static pending => pending.Progress.Role);
+        var attemptIds = roles.OfType<Intent>().Select(static intent => intent.AttemptId).ToHashSet();
+        _inquiryBackoff.ForgetAllExcept(attemptIds);
         lock (_endedAttemptIds)
         {
-            if (_endedAttemptIds.Count > 0)
-            {
-                var roles = _pending.Values.Select(static pending => pending.Progress.Role);
-                _endedAttemptIds.IntersectWith(roles.OfType<Intent>().Select(static intent => intent.AttemptId));
-            }
+            _endedAttemptIds.IntersectWith(attemptIds);
         }
     }
 
@@ -103,11 +105,20 @@ internal sealed class ProposalRecovery(
         var pending = _pending[key];
         if (pending.Progress.Role is Intent intent && !IsKnownToHaveEnded(intent))
         {
-            _ = inquiries.TryAdd(intent.AttemptId, () => InquireAsync(intent));
+            if (!_inquiryBackoff.IsPausing(intent.AttemptId))
+            {
+                _ = inquiries.TryAdd(intent.AttemptId, () => InquireAsync(intent));
+            }
+
             return;
         }
 
-        var isQueued = recoveries.TryAdd(key, () => RecoverAsync(key, pending.Progress));
+        if (_recoveryBackoff.IsPausing(key))
+        {
+            return;
+        }
+
+        var isQueued = recoveries.TryAdd(key, () => _recoveryBackoff.RunAsync(key, () => RecoverAsync(key, pending.Progress)));
         if (isQueued)
         {
             _pending[key] = pending with { AttemptedAt = node.Time.GetTimestamp() };
@@ -125,7 +136,8 @@ internal sealed class ProposalRecovery(
     /// <returns>Always true, because an attempt that is still running is no reason to delay the next inquiry.</returns>
     private async Task<bool> InquireAsync(Intent intent)
     {
-        var hasEnded = await steps.HasEndedAsync(intent, Deadline.After(RecoveryTimeout, node.Time));
+        var hasEnded = await _inquiryBackoff.RunAsync(
+            intent.AttemptId, () => steps.HasEndedAsync(intent, Deadline.After(RecoveryTimeout, node.Time)));
         if (hasEnded)
         {
             lock (_endedAttemptIds)
@@ -144,7 +156,7 @@ internal sealed class ProposalRecovery(
             return false;
         }
 
-        // The wait for a transaction preempts no proposer, so it may be repeated at once.
+        // The wait for a transaction preempts no proposer, so it needs no longer silence.
         var isRetryByLaterReplica = rank > 0 && pending.AttemptedAt != 0 && pending.Progress.Role is null;
         return isRetryByLaterReplica
             ? node.Time.GetElapsedTime(pending.ChangedAt) >= MaxProposerSilence + (RecoveryDelayPerReplicaRank * rank)
@@ -166,13 +178,6 @@ internal sealed class ProposalRecovery(
 
     private async Task<bool> RecoverAsync(Key key, ProposalProgress progress)
     {
-        // A large record would hold its memory until each attempt times out, and so crowd out the keys that have a majority.
-        var sizeBytes = Math.Max(progress.SizeBytes, await local.ReadSizeAsync(key, isForPaxos: false));
-        if (sizeBytes > memory.SmallSizeBytes && !Majority.IsReachedBy(node.Members.Current.WriteGroupsOf(key), selector.IsWorking))
-        {
-            return false;
-        }
-
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
         var hasProposal = await registers.MayHaveProposalAsync(key);
@@ -185,6 +190,13 @@ internal sealed class ProposalRecovery(
         if (progress.Role is null && registers.InProgress.Find(key)?.PromisedBallotNumber > progress.PromisedBallotNumber)
         {
             return true;
+        }
+
+        // A large record would hold its memory until each attempt times out, and so crowd out the keys that have a majority.
+        var sizeBytes = Math.Max(progress.SizeBytes, await local.ReadSizeAsync(key, isForPaxos: false));
+        if (sizeBytes > memory.SmallSizeBytes && !Majority.IsReachedBy(node.Members.Current.WriteGroupsOf(key), selector.IsWorking))
+        {
+            return false;
         }
 
         if (progress.Role is not null)

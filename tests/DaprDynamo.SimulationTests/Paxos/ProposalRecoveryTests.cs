@@ -87,6 +87,24 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Recovery_that_timed_out_pauses_before_its_next_attempt()
+    {
+        var ballot = new Ballot(1, 1);
+        Put(First, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
+        SendPrepare(_scenario, First, ballot);
+        var preparedAt = new List<TimeSpan>();
+        _scenario.Cluster.Network.OnRequestSending = (_, to, request) =>
+            preparedAt.AddRange(to == Second.NodeId && request is PrepareRequest ? [_scenario.Now] : []);
+        Second.Disk.IsStalled = _scenario.PreferenceList[2].Disk.IsStalled = true;
+
+        _scenario.Run(TimeSpan.FromSeconds(15));
+
+        Assert.Contains(preparedAt.Zip(preparedAt.Skip(1)), static pair => pair.Second - pair.First >= TimeSpan.FromSeconds(4));
+        Second.Disk.IsStalled = _scenario.PreferenceList[2].Disk.IsStalled = false;
+        _scenario.RunUntil(() => RegisterAt(First, Scenario.SomeKey)!.Accepted is null, "the proposal is recovered");
+    }
+
+    [Fact]
     public void Key_whose_replicas_hang_does_not_delay_the_recovery_of_another()
     {
         // Up to one poll until a proposal is seen, and the first replica's delay of a second.
