@@ -90,7 +90,7 @@ public sealed class AdminService
     public IReadOnlyDictionary<string, string> RemovedMemberWarnings => _removedMembers.Warnings;
 
     /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
-    public bool IsLeaveRequested => _ring.Coordinator.IsLeaveRequested;
+    public bool IsLeaveRequested => _ring.Leave.IsRequested;
 
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
     public bool HasLeftCluster => _ring.Coordinator.HasLeftCluster;
@@ -101,12 +101,12 @@ public sealed class AdminService
     /// </summary>
     /// <param name="isForced">Whether to leave even if the data will not fit on the other members.</param>
     /// <returns>Whether the request was accepted.</returns>
-    public Approval Leave(bool isForced = false) => _ring.Coordinator.RequestLeave(isForced);
+    public Approval Leave(bool isForced = false) => _ring.Leave.Submit(isForced);
 
     /// <summary>Cancels this node's leave, unless reads have already switched to the new owners.</summary>
     /// <returns>Granted if this node remains a member.</returns>
     /// <exception cref="StoreException">The cancellation could not be persisted, so the leave continues.</exception>
-    public Task<Approval> CancelLeaveAsync() => _ring.Coordinator.CancelLeaveAsync();
+    public Task<Approval> CancelLeaveAsync() => _ring.Leave.CancelAsync();
 
     /// <summary>Removes a dead member from the cluster. The other members acquire its partitions.</summary>
     /// <param name="nodeId">The member.</param>

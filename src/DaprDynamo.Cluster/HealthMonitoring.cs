@@ -13,7 +13,8 @@ internal sealed class HealthMonitoring
     {
         var catchUp = new CatchUpTracker(node, peers.Statuses, maintenance.ExchangeScheduler);
         Readiness = new ReadinessMonitor(
-            node, gossip, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator, catchUp);
+            node, gossip, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator, ring.Leave,
+            catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, local.Losses, peers.Client, maintenance.ExchangeScheduler);
         DiskMonitor = new DiskMonitor(node, local.Store, peers.Statuses);
     }

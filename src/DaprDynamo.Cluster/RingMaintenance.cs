@@ -39,8 +39,8 @@ internal sealed class RingMaintenance
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
         var leader = new RingChangeLeader(
             node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, leaveHandoff, local.Hints);
-        Coordinator = new RingChangeCoordinator(
-            node, peers.Client, peers.Detector, peers.Reports, Leases, proposals, leader, leaveHandoff, gossip, random);
+        Leave = new LeaveRequest(node, peers.Reports, proposals, leaveHandoff, gossip);
+        Coordinator = new RingChangeCoordinator(node, peers.Client, peers.Detector, Leases, proposals, leader, Leave, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(node, local.Records, peers.Detector, barrier, handoff, registerCleaner);
         Loops =
@@ -53,6 +53,9 @@ internal sealed class RingMaintenance
 
     /// <summary>Drives joins, leaves, removals and rebalancing.</summary>
     internal RingChangeCoordinator Coordinator { get; }
+
+    /// <summary>An operator's request that this node leave.</summary>
+    internal LeaveRequest Leave { get; }
 
     /// <summary>Copies the partitions that the node gains, or must restore after losing its disk.</summary>
     internal OwnershipTransfer OwnershipTransfer { get; }

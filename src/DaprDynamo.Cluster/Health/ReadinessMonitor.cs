@@ -26,6 +26,7 @@ internal sealed class ReadinessMonitor(
     BrokenLinkDetector links,
     OwnershipTransfer transfer,
     RingChangeCoordinator ringChanges,
+    LeaveRequest leave,
     CatchUpTracker catchUp)
 {
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
@@ -58,7 +59,7 @@ internal sealed class ReadinessMonitor(
         {
             SuspectIds = suspectIds,
             RingChangeWaitReason = ringChanges.WaitReason,
-            IsLeaveRequested = ringChanges.IsLeaveRequested,
+            IsLeaveRequested = leave.IsRequested,
             IsDiskSlow = node.Disk.IsSlow,
             HasBrokenLink = hasBrokenLink,
         };

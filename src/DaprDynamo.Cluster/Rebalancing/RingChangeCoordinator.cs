@@ -48,17 +48,16 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <item>A new owner during a removal: the removal continues, because several members may be dead. The removed member's record lists that
 /// owner in <see cref="MemberRecord.OwnersThatMissedTransfer"/>, and the owner copies all its partitions again if it returns.</item>
 /// </list>
-/// An operator can also have a leave aborted until step 4; see <see cref="CancelLeaveAsync"/>.
+/// An operator can also have a leave aborted until step 4; see <see cref="LeaveRequest.CancelAsync"/>.
 /// </summary>
 internal sealed class RingChangeCoordinator(
     NodeContext node,
     ReplicaClient replicas,
     FailureDetector detector,
-    ReportExchange reports,
     RingChangeLeases leases,
     RingChangeProposer proposer,
     RingChangeLeader leader,
-    LeaveHandoff leaveHandoff,
+    LeaveRequest leave,
     MemberGossip gossip,
     Random random)
 {
@@ -68,9 +67,6 @@ internal sealed class RingChangeCoordinator(
     /// The poll interval while no ring change is in progress. It can be long, because the start of a ring change wakes the loop.
     /// </summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
-
-    private volatile bool _isLeaveRequested;
-    private volatile bool _isLeaveForced;
 
     /// <summary>A message that says what this node's pending or running change is waiting for; null if it is not waiting.</summary>
     internal string? WaitReason
@@ -86,9 +82,6 @@ internal sealed class RingChangeCoordinator(
             field = value;
         }
     }
-
-    /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
-    internal bool IsLeaveRequested => _isLeaveRequested;
 
     /// <summary>Whether this node has left the cluster, and the other members have confirmed it.</summary>
     internal bool HasLeftCluster
@@ -119,53 +112,6 @@ internal sealed class RingChangeCoordinator(
 
             await loop.IdleAsync(node.Members.Changed.WaitAsync(NextPollDelay(), stopping));
         }
-    }
-
-    /// <summary>Requests that this node leave the cluster, or cancel its join. The background loop does so as soon as it can.</summary>
-    /// <param name="isForced">Whether to leave even if the data will not fit on the other members.</param>
-    /// <returns>Whether the request was accepted.</returns>
-    internal Approval RequestLeave(bool isForced)
-    {
-        var view = node.Members.Current;
-        var owners = view.Ring.NewRing.Members;
-        var canPlan = owners.Length > 1 && owners.Any(member => member.NodeId == node.SelfId);
-        if (!isForced && canPlan && CheckSpaceForLeave(view, PlanLeave(view, view.Members[node.SelfId])) is { IsDenied: true } shortage)
-        {
-            return shortage;
-        }
-
-        _isLeaveForced = isForced;
-        _isLeaveRequested = true;
-        node.Members.Changed.PulseAll();
-        return Approval.Granted;
-    }
-
-    /// <summary>
-    /// Withdraws the request to leave, and aborts the leave if it is copying. That needs no majority: only this node advances its leave,
-    /// and every write so far has reached a quorum of the old owners.
-    /// </summary>
-    /// <returns>Granted if this node remains a member.</returns>
-    /// <exception cref="StoreException">The abort could not be persisted, so the leave continues.</exception>
-    internal async Task<Approval> CancelLeaveAsync()
-    {
-        if (CheckLeaveCanBeCancelled(node.Members.OwnRecord) is { IsDenied: true } denial)
-        {
-            return denial;
-        }
-
-        // Withdraw the request first. A proposal in flight then either sees that, or is published before the update below aborts it.
-        _isLeaveRequested = false;
-        await node.Members.UpdateMembersAsync(latest =>
-            latest.Members[node.SelfId] is { State: MemberState.Leaving, RingChangePhase: ChangePhase.Copying, IsRemoved: false } own
-                ? [RingPlans.CancelLeave(own)]
-                : []);
-        if (node.Members.OwnRecord is not { State: MemberState.Ready })
-        {
-            return DenyLateCancellation();
-        }
-
-        node.Logger.LogInformation("{Member}: {Step}", node.SelfId, "leave cancelled");
-        return Approval.Granted;
     }
 
     /// <summary>Starts the removal of a dead member.</summary>
@@ -280,7 +226,7 @@ internal sealed class RingChangeCoordinator(
         }
 
         var view = node.Members.Current;
-        if (_isLeaveRequested && own.State is MemberState.New or MemberState.Pending)
+        if (leave.IsRequested && own.State is MemberState.New or MemberState.Pending)
         {
             await leader.CancelJoinAsync(view, own);
             return StepResult.Done;
@@ -296,8 +242,8 @@ internal sealed class RingChangeCoordinator(
             return ToStepResult(await JoinAsync(view, own));
         }
 
-        var isLeavePending = _isLeaveRequested && own is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
-        var step = isLeavePending ? ToStepResult(await LeaveAsync(view, own)) : StepResult.Done;
+        var isLeavePending = leave.IsRequested && own is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
+        var step = isLeavePending ? ToStepResult(await leave.ProposeAsync(view, own)) : StepResult.Done;
 
         // A member that has left cannot rejoin until its tokens are in its successors' records, so adopt them even while a leave waits.
         await node.Members.UpdateMembersAsync(latest =>
@@ -307,63 +253,6 @@ internal sealed class RingChangeCoordinator(
 
     private static StepResult ToStepResult(RingChangeResult result) =>
         result is RingChangeRejected rejected ? StepResult.Blocked(rejected.Reason) : StepResult.Done;
-
-    private async Task<RingChangeResult> LeaveAsync(ClusterView view, MemberRecord own)
-    {
-        if (view.Ring.NewRing.Members.Length < 2)
-        {
-            // Once the node is alone, drop the request. Otherwise it would leave as soon as another node has joined.
-            if (!view.Ring.IsChanging)
-            {
-                _isLeaveRequested = false;
-                node.Logger.LogWarning("{NodeId} has cancelled its leave, because it is the last member", node.SelfId);
-            }
-
-            return new RingChangeRejected("The last member cannot leave.");
-        }
-
-        // The last step checks this again, but waiting there blocks all other ring changes.
-        if (await leaveHandoff.CheckNothingIsLeftBehindAsync(view) is { IsDenied: true } unacknowledged)
-        {
-            return new RingChangeRejected(unacknowledged.Reason);
-        }
-
-        // The request may have waited behind another ring change, which has used up the space, so check it again.
-        var leaving = PlanLeave(view, own);
-        if (!_isLeaveForced && CheckSpaceForLeave(view, leaving) is { IsDenied: true } shortage)
-        {
-            return new RingChangeRejected(shortage.Reason);
-        }
-
-        return await proposer.ProposeAsync(view, leaving, isForced: false, isCancelled: () => !_isLeaveRequested);
-    }
-
-    private static MemberRecord PlanLeave(ClusterView view, MemberRecord own) =>
-        RingPlans.Leave(view.Settings.Space, view.Settings.Quorum.Replicas, [.. view.Members.Values], own);
-
-    /// <summary>Grants the leave during another ring change, which it must wait for anyway, and which may add space.</summary>
-    private Approval CheckSpaceForLeave(ClusterView view, MemberRecord leaving)
-    {
-        var space = view.Ring.IsChanging
-            ? Approval.Granted
-            : TransferSpace.Check(view.Ring.OldRing, view.With([leaving]).Ring.ReplicaMoves.GainedReplicas, reports.FindSpaceOf);
-        return space.IsDenied ? Approval.Denied($"{space.Reason} Add a node, enlarge the volumes, or force the leave.") : space;
-    }
-
-    private Approval CheckLeaveCanBeCancelled(MemberRecord? own) => own switch
-    {
-        // After a restart, the saved record may be older than the one that the members have, so wait until it has been compared.
-        _ when !gossip.HasCompletedInitialSync || !node.Recovery.State.HasCompletedCheck =>
-            Approval.Denied($"{node.SelfId} has not synchronized with the members since it started. Try again."),
-        { IsRemoved: true } => Approval.Denied($"{node.SelfId} was removed, which cannot be cancelled."),
-        { State: MemberState.Leaving, RingChangePhase: ChangePhase.Copying } => Approval.Granted,
-        { State: MemberState.Ready } when _isLeaveRequested => Approval.Granted,
-        { State: MemberState.Leaving or MemberState.Left } => DenyLateCancellation(),
-        _ => Approval.Denied($"{node.SelfId} is not leaving."),
-    };
-
-    private Approval DenyLateCancellation() =>
-        Approval.Denied($"It is too late to cancel the leave of {node.SelfId}. Once it has left, restart the node to add it again.");
 
     private async Task<RingChangeResult> JoinAsync(ClusterView view, MemberRecord own)
     {
