@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Checkers;
@@ -10,6 +11,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// <summary>
 /// Checks that no node ever sees two concurrent ring changes, unless one was hidden from the other. That needs both a cause and its effect:
 /// the leader of the hidden change has crashed or may be isolated, and the other change was proposed without asking that leader.
+/// A leader that was restored to a time before its change cannot report it, so then no node that was asked may have known of the change.
 /// </summary>
 internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
@@ -17,6 +19,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
 
     private readonly List<string> _violations = [];
     private readonly HashSet<ChangeStep> _overtaken = [];
+    private readonly HashSet<ChangeStep> _forgottenByLeader = [];
     private readonly Dictionary<(ChangeStep Start, string ProposerId), Proposal> _latestProposals = [];
     private bool _isOver;
 
@@ -31,6 +34,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         if (Excuse is null)
         {
             cluster.Network.OnRequestSending += RecordProposal;
+            cluster.OnRestored += RecordForgottenChanges;
             simulator.Schedule(PollInterval, null, Poll);
         }
     }
@@ -48,11 +52,24 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         var key = (ChangeStep.Of(prepare.Proposed), from);
         if (!ReferenceEquals(_latestProposals.GetValueOrDefault(key)?.Request, prepare))
         {
-            _latestProposals[key] = new(prepare, ProposerId: from, AskedIds: [from]);
+            _latestProposals[key] = new(prepare, ProposerId: from, AskedIds: [from], KnownChanges: [.. FindChangesKnownTo(from)]);
         }
 
         _latestProposals[key].AskedIds.Add(to);
+        _latestProposals[key].KnownChanges.UnionWith(FindChangesKnownTo(to));
     }
+
+    private IEnumerable<ChangeStep> FindChangesKnownTo(string nodeId) => cluster.Nodes
+        .Where(node => node.NodeId == nodeId && node.IsUp)
+        .SelectMany(static node => node.Engine!.Membership.Current.ChangingMembers).Select(ChangeStep.Of);
+
+    private void RecordForgottenChanges(IReadOnlyList<SimulatedNode> restored, IReadOnlyList<ClusterView> viewsInCopies) =>
+        _forgottenByLeader.UnionWith(
+            from copy in restored.Zip(viewsInCopies, static (node, view) => (node.NodeId, View: view))
+            from proposal in _latestProposals.Keys
+            where proposal.ProposerId == copy.NodeId
+            where copy.View.Members.GetValueOrDefault(proposal.Start.NodeId)?.RingChangeStepCount < proposal.Start.StepCount
+            select proposal.Start);
 
     private void Poll()
     {
@@ -79,7 +96,13 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         simulator.Schedule(PollInterval, null, Poll);
     }
 
-    private bool WasHidden(MemberRecord change, MemberRecord other) => (MayIsolateNodes || _overtaken.Contains(ChangeStep.Of(change)))
+    private bool WasHidden(MemberRecord change, MemberRecord other) => WasLeaderMissed(change, other) || WasForgotten(change, other);
+
+    private bool WasForgotten(MemberRecord change, MemberRecord other) => _forgottenByLeader.Contains(ChangeStep.Of(change))
+        && ProposalsOf(other).Any(proposal => !proposal.KnownChanges.Contains(ChangeStep.Of(change)));
+
+    private bool WasLeaderMissed(MemberRecord change, MemberRecord other) =>
+        (MayIsolateNodes || _overtaken.Contains(ChangeStep.Of(change)))
         && ProposalsOf(change).Any(hidden => ProposalsOf(other).Any(proposal => !proposal.AskedIds.Contains(hidden.ProposerId)));
 
     /// <summary>Returns the last attempt of each node that has proposed the change, which may have advanced since.</summary>
@@ -102,7 +125,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
             select ChangeStep.Of(own);
     }
 
-    private sealed record Proposal(PrepareChange Request, string ProposerId, HashSet<string> AskedIds);
+    private sealed record Proposal(PrepareChange Request, string ProposerId, HashSet<string> AskedIds, HashSet<ChangeStep> KnownChanges);
 
     private readonly record struct ChangeStep(string NodeId, ulong Incarnation, ulong StepCount)
     {
