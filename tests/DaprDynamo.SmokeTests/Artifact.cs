@@ -55,7 +55,8 @@ internal static class Artifact
         await traces.GoToAsync($"/traces?key={key}");
         await using var keys = await traces.OpenNewTabAsync("/keys");
 
-        await keys.Button("New key").ClickAsync();
+        // A portal that has just started shows and hides notices above the page, which moves this button.
+        await Tab.ClickAsync(keys.Button("New key"));
         await keys.Field("Key").FillAsync(key);
         await keys.Field("Value (JSON)").FillAsync("""["milk"]""");
         await keys.Button("Create").ClickAsync();

@@ -73,14 +73,20 @@ public sealed class Tab : IAsyncDisposable
         Assertions.Expect(Page).ToHaveURLAsync(new Regex($"^http://[^/]+{pathAndQuery}$"));
 
     /// <summary>
-    /// Clicks an element, and waits until the URL matches a regular expression. The click is a single event, because a mouse click is lost
-    /// if a render moves or replaces the element between press and release.
+    /// Clicks an element with a single event, because a mouse click is lost if a render moves or replaces the element between press and
+    /// release.
     /// </summary>
-    public async Task ClickToUrlAsync(ILocator target, [StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery)
+    public static async Task ClickAsync(ILocator target)
     {
         // The trial checks that a user could click the element.
         await target.ClickAsync(new() { Trial = true });
         await target.DispatchEventAsync("click");
+    }
+
+    /// <summary>Clicks an element as <see cref="ClickAsync"/> does, and waits until the URL matches a regular expression.</summary>
+    public async Task ClickToUrlAsync(ILocator target, [StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery)
+    {
+        await ClickAsync(target);
         await ExpectUrlAsync(pathAndQuery);
     }
 
