@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
@@ -105,6 +106,26 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Inquiry_that_timed_out_pauses_before_its_next_attempt()
+    {
+        var anchor = Enumerable.Range(0, 1000).Select(static number => Key.FromText($"anchor {number}"))
+            .First(key => _scenario.Cluster.View.ProposerOrderOf(key)[0] == Second.NodeId);
+        _scenario.Lock(Scenario.SomeKey, "value", anchor, attemptId: 1);
+        var askedAt = new List<TimeSpan>();
+        _scenario.Cluster.Network.OnRequestSending = (from, _, request) =>
+            askedAt.AddRange(from == First.NodeId && request.Unbundle().Any(IsInquiry) ? [_scenario.Now] : []);
+        Second.Disk.IsStalled = _scenario.PreferenceList[2].Disk.IsStalled = true;
+
+        _scenario.Run(TimeSpan.FromSeconds(15));
+
+        Assert.Contains(askedAt.Zip(askedAt.Skip(1)), static pair => pair.Second - pair.First >= TimeSpan.FromSeconds(5));
+        Second.Disk.IsStalled = _scenario.PreferenceList[2].Disk.IsStalled = false;
+        _scenario.RunUntil(() => RegisterAt(First, Scenario.SomeKey)?.Accepted is null, "the key is unlocked");
+
+        static bool IsInquiry(PeerRequest request) => request is CoordinateOperation { Operation: AskOutcome };
+    }
+
+    [Fact]
     public void Key_whose_replicas_hang_does_not_delay_the_recovery_of_another()
     {
         // Up to one poll until a proposal is seen, and the first replica's delay of a second.
@@ -200,8 +221,8 @@ public sealed class ProposalRecoveryTests : IDisposable
         nodes[2].Process!.Pause();
         scenario.Run(TimeSpan.FromSeconds(20));
         var attempted = new HashSet<Key>();
-        scenario.Cluster.Network.OnRequestSending = (_, _, request) => attempted.UnionWith(
-            (request is RequestBundle bundle ? bundle.Requests : [request]).OfType<IAcceptorRequest>().Select(static each => each.Key));
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) =>
+            attempted.UnionWith(request.Unbundle().OfType<IAcceptorRequest>().Select(static each => each.Key));
 
         foreach (var key in healthy.Skip(1).Take(5))
         {
