@@ -148,7 +148,7 @@ internal sealed class RunningNode(
 
         try
         {
-            while (node.Admin.IsLeaveRequested && !node.Admin.HasLeftCluster && !deadline.HasPassed(time))
+            while (IsLeaving() && !deadline.HasPassed(time))
             {
                 await Task.Delay(LeavePollInterval, time, cancellationToken);
             }
@@ -158,12 +158,15 @@ internal sealed class RunningNode(
             // The host's shutdown timeout has expired, so stop waiting for the leave to complete.
         }
 
-        if (!node.Admin.HasLeftCluster)
+        // If the request was withdrawn, the engine has logged the reason.
+        if (IsLeaving())
         {
             _logger.LogWarning(
                 "The node stopped before it finished leaving the cluster: {WaitsFor}",
                 node.Admin.RingChangeWaitReason ?? "it is still leaving");
         }
+
+        bool IsLeaving() => node.Admin.IsLeaveRequested && !node.Admin.HasLeftCluster;
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
 
     /// <summary>A waiting command must fail, because the next step of its script erases the node.</summary>
     internal static ToolException CreateCancelledLeaveError(string nodeId) =>
-        new($"{nodeId} remains a member: its leave was cancelled, or the node restarted while the leave was waiting.");
+        new($"{nodeId} remains a member: it is the last one, its leave was cancelled, or it restarted while the leave was waiting.");
 
     /// <summary>Finds out what a removal would cost, without changing anything.</summary>
     /// <returns>The writes at risk, and a warning if the data will not fit on the remaining members.</returns>
