@@ -91,7 +91,7 @@ public sealed class ChildProcess : IAsyncDisposable
 
     /// <summary>
     /// Starts a command of the .NET SDK in a source tree. Its temporary files go to the system's folder, because the compiler server
-    /// outlives the tree, and because a copy of the tree would hang on the runtime's named pipes.
+    /// outlives the tree, a copy of the tree would hang on the runtime's named pipes, and concurrent restores must share NuGet's locks.
     /// </summary>
     public static ChildProcess StartInSourceTree(
         IReadOnlyList<string> arguments, string root, IReadOnlyDictionary<string, string>? environment = null)

@@ -65,7 +65,9 @@ public static class ReleasedBuilds
         using var work = new TempFolder();
         var archive = Path.Combine(work.Path, "source.tar");
         var source = Directory.CreateDirectory(Path.Combine(work.Path, "source")).FullName;
-        await RunAsync(Needs.Program("git"), ["-C", Programs.RepositoryRoot, "archive", "--output", archive, release.Commit], work);
+        await using var git = ChildProcess.StartProgram(
+            "git archive", Needs.Program("git"), ["-C", Programs.RepositoryRoot, "archive", "--output", archive, release.Commit], source);
+        await WaitForSuccessAsync(git);
         await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
 
         // A newer SDK may warn about the old code, and the machine may lack the runtime that it targets.
@@ -73,16 +75,19 @@ public static class ReleasedBuilds
 
         // The portal of 0.7.0 brings its own runtime, because its hub refuses every call on .NET 11.
         string[] runtime = project == "DaprDynamo.Portal" ? ["--self-contained"] : [];
-        await RunAsync("dotnet", ["publish", Path.Combine(source, "src", project), "--output", output, .. options, .. runtime], work);
+
+        // Start outside the source, whose global.json may ask for an SDK that is not installed.
+        await using var publish = ChildProcess.StartInSourceTree(
+            ["publish", Path.Combine(source, "src", project), "--output", output, .. options, .. runtime], work.Path);
+        await WaitForSuccessAsync(publish);
     }
 
-    private static async Task RunAsync(string program, string[] arguments, TempFolder folder)
+    private static async Task WaitForSuccessAsync(ChildProcess process)
     {
-        await using var process = ChildProcess.StartProgram(program, program, arguments, folder.Path);
         var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
         if (exitCode != 0)
         {
-            throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' exited with {exitCode}.\n{process.Output}");
+            throw new InvalidOperationException($"'{process.Name}' exited with {exitCode}.\n{process.Output}");
         }
     }
 }
