@@ -59,8 +59,11 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         _latestProposals[key].KnownChanges.UnionWith(FindChangesKnownTo(to));
     }
 
-    private IEnumerable<ChangeStep> FindChangesKnownTo(string nodeId) => cluster.Nodes
-        .Where(node => node.NodeId == nodeId && node.IsUp)
+    private IEnumerable<ChangeStep> FindChangesKnownTo(string nodeId) =>
+        FindChangesKnownTo(cluster.Nodes.Where(node => node.NodeId == nodeId));
+
+    private static IEnumerable<ChangeStep> FindChangesKnownTo(IEnumerable<SimulatedNode> nodes) => nodes
+        .Where(static node => node.IsUp)
         .SelectMany(static node => node.Engine!.Membership.Current.ChangingMembers).Select(ChangeStep.Of);
 
     private void RecordForgottenChanges(IReadOnlyList<SimulatedNode> restored, IReadOnlyList<ClusterView> viewsInCopies) =>
@@ -115,8 +118,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
     /// <summary>Returns the changes that crashed nodes had started, if the running nodes know only of other changes.</summary>
     private IEnumerable<ChangeStep> FindOvertakenChanges()
     {
-        var known = cluster.Nodes.Where(node => node.IsUp)
-            .SelectMany(node => node.Engine!.Membership.Current.ChangingMembers).Select(ChangeStep.Of).ToHashSet();
+        var known = FindChangesKnownTo(cluster.Nodes).ToHashSet();
         return
             from node in cluster.Nodes
             where !node.IsUp && known.Count > 0

@@ -50,6 +50,9 @@ internal sealed class Scenario : IDisposable
     /// <summary>The preference list of <see cref="SomeKey"/>: its replicas in ring order, followed by the fallbacks.</summary>
     internal IReadOnlyList<SimulatedNode> PreferenceList => [.. Cluster.View.PreferenceListOf(SomeKey).AllMemberIds.Select(NodeOf)];
 
+    /// <summary>The options for monitors, which check nothing in a run without ring changes.</summary>
+    private RunOptions OptionsWithLeaves => _options with { Changes = _options.Changes with { Kinds = [OperatorAction.Leave] } };
+
     /// <summary>Starts a cluster on a reliable network. The default quorum settings are N = 3, R = 2 and W = 2.</summary>
     internal static Scenario Start(
         StorageNodeOptions engine, int nodes = 5, InjectedBug bug = InjectedBug.None, QuorumSettings? quorum = null,
@@ -198,8 +201,15 @@ internal sealed class Scenario : IDisposable
     /// <summary>Starts the monitor that seeded runs use to count the copies of each write.</summary>
     internal CopyCountMonitor MonitorCopies()
     {
-        var options = _options with { Changes = _options.Changes with { Kinds = [OperatorAction.Leave] } };
-        var monitor = new CopyCountMonitor(_simulator, Cluster, options, _history);
+        var monitor = new CopyCountMonitor(_simulator, Cluster, OptionsWithLeaves, _history);
+        monitor.Start();
+        return monitor;
+    }
+
+    /// <summary>Starts the monitor that seeded runs use to find concurrent ring changes.</summary>
+    internal ConcurrentRingChangeMonitor MonitorRingChanges()
+    {
+        var monitor = new ConcurrentRingChangeMonitor(_simulator, Cluster, OptionsWithLeaves);
         monitor.Start();
         return monitor;
     }

@@ -1,0 +1,72 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Runs;
+
+/// <summary>A leave starts, and all nodes but one witness are restored to a time before it. Then another leave starts.</summary>
+public sealed class ConcurrentRingChangeMonitorTests : IDisposable
+{
+    private readonly Scenario _scenario = Scenario.Start(new());
+
+    private SimulatedCluster Cluster => _scenario.Cluster;
+
+    private SimulatedNode FirstLeaver => Cluster.Nodes[0];
+
+    private SimulatedNode SecondLeaver => Cluster.Nodes[1];
+
+    private SimulatedNode Witness => Cluster.Nodes[2];
+
+    public void Dispose() => _scenario.Dispose();
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void Restore_excuses_a_second_change_only_if_no_voter_knew_of_the_first(bool isWitnessAsked, int expectedViolations)
+    {
+        var monitor = _scenario.MonitorRingChanges();
+        var restored = Cluster.Nodes.Except([Witness]).ToList();
+        var secondLeave = _scenario.PlanLeave(SecondLeaver);
+        StartLeaveAndRestore(restored);
+
+        StartSecondLeaveDespiteVotes(secondLeave, isWitnessAsked ? Cluster.Nodes : restored);
+        _scenario.Run(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(2, Witness.Engine!.Membership.Current.ChangingMembers.Length);
+        Assert.Equal(expectedViolations, monitor.Violations.Count);
+    }
+
+    private void StartLeaveAndRestore(List<SimulatedNode> nodes)
+    {
+        var copies = nodes.ConvertAll(node => node.Disk.TakeSnapshot());
+        var views = nodes.ConvertAll(node => node.Engine!.Membership.Current);
+        _scenario.Leave(FirstLeaver);
+        _scenario.RunUntil(() => Witness.RecordOf(FirstLeaver) is { State: MemberState.Leaving }, "the witness knows of the leave");
+
+        Cluster.Network.Conditions.Block((from, to, _) => from == Witness.NodeId || to == Witness.NodeId);
+        foreach (var (node, copy) in nodes.Zip(copies))
+        {
+            node.RestoreDisk(copy, isDeclared: true);
+        }
+
+        Cluster.OnRestored!(nodes, views);
+        nodes.ForEach(node => node.Start());
+        _scenario.RunUntil(() => Cluster.AllUp, "the restored nodes have started");
+    }
+
+    /// <summary>Plays the second leaver's part, because the engine would not proceed after the witness's rejection.</summary>
+    private void StartSecondLeaveDespiteVotes(ClusterView planned, IEnumerable<SimulatedNode> voters)
+    {
+        var leaving = planned.Members[SecondLeaver.NodeId];
+        var proposal = new PrepareChange(leaving, planned.Ring.NewRing.Digest, IsForced: false);
+        foreach (var voter in voters)
+        {
+            Cluster.Network.OnRequestSending!(SecondLeaver.NodeId, voter.NodeId, proposal);
+        }
+
+        _scenario.Send(Witness, new SyncMembers(Witness.Engine!.ClusterId!, [], [leaving]) { SenderId = SecondLeaver.NodeId });
+    }
+}
