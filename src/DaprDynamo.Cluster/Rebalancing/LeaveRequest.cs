@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using Microsoft.Extensions.Logging;
 
@@ -17,8 +18,13 @@ internal sealed class LeaveRequest(
     private volatile bool _isRequested;
     private volatile bool _isForced;
 
+    // When the last member drops the request. Only the coordinator's loop uses it.
+    private Deadline? _dropDeadline;
+
     /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
     internal bool IsRequested => _isRequested;
+
+    private bool IsReady => node.Members.OwnRecord is { State: MemberState.Ready };
 
     /// <summary>Requests that this node leave the cluster, or cancel its join. The coordinator does so as soon as it can.</summary>
     /// <param name="isForced">Whether to leave even if the data will not fit on the other members.</param>
@@ -53,12 +59,25 @@ internal sealed class LeaveRequest(
         }
 
         // Withdraw the request first. A proposal in flight then either sees that, or is published before the update below aborts it.
+        var wasRequested = _isRequested;
         _isRequested = false;
-        await node.Members.UpdateMembersAsync(latest =>
-            latest.Members[node.SelfId] is { State: MemberState.Leaving, RingChangePhase: ChangePhase.Copying, IsRemoved: false } own
-                ? [RingPlans.CancelLeave(own)]
-                : []);
-        if (node.Members.OwnRecord is not { State: MemberState.Ready })
+        try
+        {
+            await node.Members.UpdateMembersAsync(latest =>
+                latest.Members[node.SelfId] is { State: MemberState.Leaving, RingChangePhase: ChangePhase.Copying, IsRemoved: false } own
+                    ? [RingPlans.CancelLeave(own)]
+                    : []);
+        }
+        finally
+        {
+            // A leave that continues keeps its request, so that a host that is shutting down still waits for it.
+            if (wasRequested && !IsReady)
+            {
+                _isRequested = true;
+            }
+        }
+
+        if (!IsReady)
         {
             return DenyLateCancellation();
         }
@@ -70,15 +89,10 @@ internal sealed class LeaveRequest(
     /// <summary>Proposes the requested leave, unless it must wait.</summary>
     internal async Task<RingChangeResult> ProposeAsync(ClusterView view, MemberRecord own)
     {
-        if (view.Ring.NewRing.Members.Length < 2)
+        var isLast = view.Ring.NewRing.Members.Length < 2;
+        DropIfAlone(isAlone: isLast && !view.Ring.IsChanging);
+        if (isLast)
         {
-            // Once the node is alone, drop the request. Otherwise it would leave as soon as another node has joined.
-            if (!view.Ring.IsChanging)
-            {
-                _isRequested = false;
-                node.Logger.LogWarning("{NodeId} has cancelled its leave, because it is the last member", node.SelfId);
-            }
-
             return new RingChangeRejected("The last member cannot leave.");
         }
 
@@ -96,6 +110,22 @@ internal sealed class LeaveRequest(
         }
 
         return await proposer.ProposeAsync(view, leaving, isForced: false, isCancelled: () => !_isRequested);
+    }
+
+    /// <summary>
+    /// Drops the request of the only member, which would otherwise leave as soon as another node has joined. That can end the host's
+    /// shutdown, so it waits two heartbeats first: a member that has just left needs this node's confirmation.
+    /// </summary>
+    private void DropIfAlone(bool isAlone)
+    {
+        var heartbeat = TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs);
+        _dropDeadline = isAlone ? _dropDeadline ?? Deadline.After(2 * heartbeat, node.Time) : null;
+        if (_dropDeadline?.HasPassed(node.Time) == true)
+        {
+            _dropDeadline = null;
+            _isRequested = false;
+            node.Logger.LogWarning("{NodeId} has cancelled its leave, because it is the last member", node.SelfId);
+        }
     }
 
     private static MemberRecord PlanLeave(ClusterView view, MemberRecord own) =>

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
@@ -63,6 +64,19 @@ public sealed class CancelledLeaveTests : IDisposable
         Assert.Equal(Approval.Granted, Cancel());
 
         AssertStays();
+    }
+
+    [Fact]
+    public void Cancellation_that_cannot_be_saved_keeps_the_request()
+    {
+        HoldTransfers();
+        _scenario.Leave(_leaver);
+        _scenario.Run(TimeSpan.FromSeconds(2));
+        _leaver.Disk.AreWritesFailing = true;
+
+        Assert.ThrowsAny<StoreException>(() => Cancel());
+
+        Assert.Equal((MemberState.Leaving, true), (State, _leaver.Engine!.Admin.IsLeaveRequested));
     }
 
     [Fact]

@@ -143,6 +143,22 @@ public class LeavingMemberTests
         scenario.RunUntil(() => !last.Engine!.Admin.IsLeaveRequested, "the last member has dropped its request");
     }
 
+    /// <summary>A host that leaves on shutdown stops as soon as its request is dropped.</summary>
+    [Fact]
+    public void Last_member_keeps_its_request_until_it_has_confirmed_the_leave_of_the_other()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2);
+        var (first, last) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        scenario.Leave(first);
+        var release = scenario.HoldRingChangeAtSwitch(first);
+        scenario.Leave(last);
+        release();
+
+        scenario.RunUntil(() => !last.Engine!.Admin.IsLeaveRequested, "the last member has dropped its request");
+
+        Assert.True(first.Engine!.Admin.HasLeftCluster);
+    }
+
     [Fact]
     public void Member_rejoins_while_the_leave_of_its_successor_is_waiting()
     {
