@@ -101,19 +101,25 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
 
     private bool WasHidden(MemberRecord change, MemberRecord other) => WasLeaderMissed(change, other) || WasForgotten(change, other);
 
-    private bool WasForgotten(MemberRecord change, MemberRecord other) => _forgottenByLeader.Contains(ChangeStep.Of(change))
-        && ProposalsOf(other).Any(proposal => !proposal.KnownChanges.Contains(ChangeStep.Of(change)));
+    private bool WasForgotten(MemberRecord change, MemberRecord other) => StartOf(ChangeStep.Of(change)) is { } start
+        && _forgottenByLeader.Contains(start)
+        && ProposalsOf(other).Any(proposal => !proposal.KnownChanges.Select(StartOf).Contains(start));
 
     private bool WasLeaderMissed(MemberRecord change, MemberRecord other) =>
         (MayIsolateNodes || _overtaken.Contains(ChangeStep.Of(change)))
         && ProposalsOf(change).Any(hidden => ProposalsOf(other).Any(proposal => !proposal.AskedIds.Contains(hidden.ProposerId)));
 
-    /// <summary>Returns the last attempt of each node that has proposed the change, which may have advanced since.</summary>
-    private IEnumerable<Proposal> ProposalsOf(MemberRecord change) => _latestProposals
-        .Where(pair => pair.Key.Start.NodeId == change.NodeId && pair.Key.Start.Incarnation == change.Incarnation)
-        .Where(pair => pair.Key.Start.StepCount <= change.RingChangeStepCount)
-        .GroupBy(pair => pair.Key.Start.StepCount, pair => pair.Value)
-        .MaxBy(attempts => attempts.Key)?.AsEnumerable() ?? [];
+    /// <summary>Returns the last attempt of each node that has proposed the change.</summary>
+    private IEnumerable<Proposal> ProposalsOf(MemberRecord change)
+    {
+        var start = StartOf(ChangeStep.Of(change));
+        return _latestProposals.Where(pair => pair.Key.Start == start).Select(static pair => pair.Value);
+    }
+
+    /// <summary>Returns the proposed step from which a change has advanced to the given one; null if no proposal was sent.</summary>
+    private ChangeStep? StartOf(ChangeStep step) => _latestProposals.Keys.Select(static key => key.Start)
+        .Where(start => start.NodeId == step.NodeId && start.Incarnation == step.Incarnation && start.StepCount <= step.StepCount)
+        .MaxBy(static start => start.StepCount);
 
     /// <summary>Returns the changes that crashed nodes had started, if the running nodes know only of other changes.</summary>
     private IEnumerable<ChangeStep> FindOvertakenChanges()
@@ -129,7 +135,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
 
     private sealed record Proposal(PrepareChange Request, string ProposerId, HashSet<string> AskedIds, HashSet<ChangeStep> KnownChanges);
 
-    private readonly record struct ChangeStep(string NodeId, ulong Incarnation, ulong StepCount)
+    private sealed record ChangeStep(string NodeId, ulong Incarnation, ulong StepCount)
     {
         internal static ChangeStep Of(MemberRecord record) => new(record.NodeId, record.Incarnation, record.RingChangeStepCount);
     }

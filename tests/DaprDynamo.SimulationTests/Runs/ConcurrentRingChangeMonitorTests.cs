@@ -23,28 +23,30 @@ public sealed class ConcurrentRingChangeMonitorTests : IDisposable
     public void Dispose() => _scenario.Dispose();
 
     [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 1)]
-    public void Restore_excuses_a_second_change_only_if_no_voter_knew_of_the_first(bool isWitnessAsked, int expectedViolations)
+    [InlineData(ChangePhase.Copying, false)]
+    [InlineData(ChangePhase.Copying, true)]
+    [InlineData(ChangePhase.Switched, false)]
+    [InlineData(ChangePhase.Switched, true)]
+    public void Restore_excuses_a_second_change_only_if_no_voter_knew_of_the_first(ChangePhase phase, bool isWitnessAsked)
     {
         var monitor = _scenario.MonitorRingChanges();
         var restored = Cluster.Nodes.Except([Witness]).ToList();
         var secondLeave = _scenario.PlanLeave(SecondLeaver);
-        StartLeaveAndRestore(restored);
+        StartLeaveAndRestore(restored, phase);
 
         StartSecondLeaveDespiteVotes(secondLeave, isWitnessAsked ? Cluster.Nodes : restored);
         _scenario.Run(TimeSpan.FromSeconds(1));
 
         Assert.Equal(2, Witness.Engine!.Membership.Current.ChangingMembers.Length);
-        Assert.Equal(expectedViolations, monitor.Violations.Count);
+        Assert.Equal(isWitnessAsked ? 1 : 0, monitor.Violations.Count);
     }
 
-    private void StartLeaveAndRestore(List<SimulatedNode> nodes)
+    private void StartLeaveAndRestore(List<SimulatedNode> nodes, ChangePhase phase)
     {
         var copies = nodes.ConvertAll(node => node.Disk.TakeSnapshot());
         var views = nodes.ConvertAll(node => node.Engine!.Membership.Current);
         _scenario.Leave(FirstLeaver);
-        _scenario.RunUntil(() => Witness.RecordOf(FirstLeaver) is { State: MemberState.Leaving }, "the witness knows of the leave");
+        _scenario.RunUntil(() => Witness.RecordOf(FirstLeaver)?.RingChangePhase == phase, "the witness knows of the leave");
 
         Cluster.Network.Conditions.Block((from, to, _) => from == Witness.NodeId || to == Witness.NodeId);
         foreach (var (node, copy) in nodes.Zip(copies))
