@@ -37,8 +37,8 @@ internal static class RangesRun
         await using var baseline = baselineFolder is null
             ? null
             : await LoadedCluster.StartAsync(options, Path.Combine(Path.GetFullPath(baselineFolder), "DaprDynamo.Node.dll"));
-        List<Call> calls = [LastKeysOf(current), .. await CallsOfAsync(current, "")];
-        calls.AddRange(baseline is null ? [] : await CallsOfAsync(baseline, ", baseline"));
+        List<Call> calls = [LastKeysOf(current), .. await CallsOfAsync(current, keyCount, "")];
+        calls.AddRange(baseline is null ? [] : await CallsOfAsync(baseline, keyCount, ", baseline"));
         for (var round = 0; round <= Rounds; round++)
         {
             foreach (var call in calls)
@@ -58,20 +58,21 @@ internal static class RangesRun
     }
 
     /// <summary>Returns the calls that every release serves.</summary>
-    private static async Task<Call[]> CallsOfAsync(NodeCluster cluster, string suffix)
+    private static async Task<Call[]> CallsOfAsync(NodeCluster cluster, int keyCount, string suffix)
     {
         await LoadedCluster.WaitUntilIdleAsync(cluster);
         var client = BackupRun.ClientOf(cluster);
         var page = new ListOptions { Limit = PageSize };
         var keys = await client.ListRangeAsync(new(), page).ToListAsync();
         var first = new ListOptions { Limit = ShortPageSize };
+        var fullPageSize = Math.Min(KeyApi.MaxPageLimit, keyCount - 1);
         return
         [
             new($"the first 20 keys{suffix}", cluster, ShortPageSize, () => client.ListRangeAsync(new(), first).CountAsync()),
             new($"a page of 100 values{suffix}", cluster, PageSize, () => client.ListRangeAsync<RawJson>(new(), page).CountAsync()),
             new($"a batch of the same gets{suffix}", cluster, PageSize, GetAllAsync),
-            new($"a page of an export{suffix}", cluster, KeyApi.MaxPageLimit, () => ReadFullPageAsync(readsAllReplicas: false)),
-            new($"a page of a backup{suffix}", cluster, KeyApi.MaxPageLimit, () => ReadFullPageAsync(readsAllReplicas: true)),
+            new($"a page of an export{suffix}", cluster, fullPageSize, () => ReadFullPageAsync(readsAllReplicas: false)),
+            new($"a page of a backup{suffix}", cluster, fullPageSize, () => ReadFullPageAsync(readsAllReplicas: true)),
         ];
 
         async ValueTask<int> GetAllAsync()
