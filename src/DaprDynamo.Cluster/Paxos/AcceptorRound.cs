@@ -110,6 +110,10 @@ internal abstract class AcceptorRound
     /// <summary>Whether an acceptor on another node has rejected the request. A failed request does not count.</summary>
     internal bool IsRejectedByPeer => _slots.Any(slot => slot.NodeId != SelfId && slot.Response is AcceptorResponse { IsGranted: false });
 
+    /// <summary>Whether the acceptors that are still copying the partition leave too few others for a majority.</summary>
+    internal bool LacksVoters => !Majority.IsReachedBy(
+        ReplicaSets, nodeId => ResponseOf(nodeId) is not AcceptorResponse { IsGranted: true } || GrantOf(nodeId) is not null);
+
     /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
     internal int WithheldSizeBytes => _slots.Max(static slot => (slot.Response as RecordTooLarge)?.SizeBytes ?? 0);
 

@@ -369,10 +369,17 @@ internal sealed class KeyProposer
     };
 
     /// <summary>
-    /// Retries after a round without a majority, unless an acceptor has withheld a record for which the batch has no memory.
+    /// Retries after a round without a majority, unless the next round would fail too: too few acceptors can vote, or one has withheld a
+    /// record for which the batch has no memory.
     /// </summary>
     private Stage RetryWithoutMajority(AcceptorRound round)
     {
+        if (round.LacksVoters)
+        {
+            // This leaves a delete or renewal the time to fall back to a quorum write.
+            return FailBatch(OperationStatus.QuorumNotReached);
+        }
+
         if (round.WithheldSizeBytes is not (> 0 and var sizeBytes))
         {
             return Retry();

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -77,6 +78,27 @@ public class IncompleteCopyTests
 
         away.Start();
         scenario.RunUntil(() => HasCompleteCopy(lost), "its copy is complete");
+    }
+
+    /// <summary>The delete falls back to a quorum write, for which the proposers' futile rounds must leave time.</summary>
+    [Fact]
+    public void Delete_succeeds_without_a_majority_of_voters_although_one_of_them_is_slow()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (incomplete, complete, slow) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        slow.Crash();
+        incomplete.LoseDisk();
+        incomplete.Start();
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.True(scenario.Put(complete, "value", VersionVector.Empty).HasWritten);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        slow.LoseDisk();
+        slow.Start();
+        slow.Disk.ExtraLatency = TimeSpan.FromMilliseconds(400);
+        scenario.Run(TimeSpan.FromSeconds(30));
+        Assert.Equal([complete], scenario.Cluster.Nodes.Where(HasCompleteCopy));
+
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(complete).Status);
     }
 
     [Fact]
