@@ -34,6 +34,7 @@ internal static class AttemptResultFields
         var patch = f.LengthDelimitedField(15, m?.Patch, PatchFields.Outcome);
         var unpatchedExpiresAtMs = f.Number(16, m?.UnpatchedExpiresAtMs);
         var unresponsiveIds = f.List(17, m?.UnresponsiveIds, CoreTypeCodecs.Text);
+        var lacksVoters = f.Flag(18, m?.LacksVoters);
         if (attempt is not null || sizeBytesToReserve > 0)
         {
             return attempt ?? new NeedsMemory(sizeBytesToReserve);
@@ -56,6 +57,7 @@ internal static class AttemptResultFields
             IsTooLate = isTooLate,
             Patch = patch,
             UnpatchedExpiresAtMs = unpatchedExpiresAtMs,
+            LacksVoters = lacksVoters,
         };
     }
 }

@@ -123,6 +123,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// </summary>
     public bool IsTooLate { get; init; }
 
+    /// <summary>Whether the proposer had no majority, because too many replicas are still copying the key's partition.</summary>
+    internal bool LacksVoters { get; init; }
+
     /// <summary>
     /// Whether the values in <see cref="Versions"/> were dropped, because the response of a batch has no room for them. Not sent between
     /// nodes.

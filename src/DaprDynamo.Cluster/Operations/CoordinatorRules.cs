@@ -40,6 +40,8 @@ internal static class CoordinatorRules
     /// </summary>
     internal static bool MayTryNextReplica(KeyOperation operation, OperationResult result) => result.Status switch
     {
+        // Every proposer has the same voters. Asking another would only use up the time for a fallback to a quorum write.
+        _ when result.LacksVoters => false,
         OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.QuorumNotReached => result.Effect == OperationEffect.None,
         OperationStatus.NotServing => result.IsClusterTimeUnknown,
 

@@ -67,8 +67,6 @@ internal sealed class CoordinatorSelector(
     /// <summary>Returns whether a replica is expected to respond to a proposer. One with a full disk still reads, and aborts.</summary>
     internal bool IsWorking(string nodeId) => IsReachable(nodeId) && ConditionOf(nodeId) != ReplicaCondition.Faulty;
 
-    internal bool IsSlow(string nodeId) => ConditionOf(nodeId) == ReplicaCondition.Slow;
-
     /// <summary>Only a replica's own report counts, because one that has rejected a large value can still store a small patch.</summary>
     private bool HasHealthyDisk(string nodeId) =>
         (nodeId == node.SelfId ? node.Disk.State : statuses.HealthOf(nodeId)?.Disk)

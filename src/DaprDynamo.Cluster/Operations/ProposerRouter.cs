@@ -39,7 +39,8 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         AttemptResult? last = null;
         foreach (var nodeId in proposerIds)
         {
-            if (last is not null && operation.Operation.Route == OperationRoute.OrderedWrite && MayPreventFallback(nodeId))
+            // Skip an overdue replica. If it is frozen, the outcome would become unknown, which prevents the fallback to a quorum write.
+            if (last is not null && operation.Operation.Route == OperationRoute.OrderedWrite && coordinators.IsOverdue(nodeId))
             {
                 continue;
             }
@@ -67,12 +68,6 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 
         return last;
     }
-
-    /// <summary>
-    /// Returns whether asking a replica risks the fallback to a quorum write. A frozen one would leave the outcome unknown, and a slow one
-    /// would use up the time.
-    /// </summary>
-    private bool MayPreventFallback(string nodeId) => coordinators.IsOverdue(nodeId) || selector.IsSlow(nodeId);
 
     /// <returns>Null if the proposer has not responded, and the operation has had no effect.</returns>
     private async ValueTask<AttemptResult?> ForwardAsync(

@@ -376,8 +376,8 @@ internal sealed class KeyProposer
     {
         if (round.LacksVoters)
         {
-            // This leaves a delete or renewal the time to fall back to a quorum write.
-            return FailBatch(OperationStatus.QuorumNotReached);
+            Batch.Operations.ForEach(static queued => queued.FailForLackOfVoters());
+            return EndBatch();
         }
 
         if (round.WithheldSizeBytes is not (> 0 and var sizeBytes))

@@ -139,6 +139,10 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     internal void Fail(OperationStatus status) => Reject(Operation.CreateResult(status, _node.SelfId, OperationEffect.None));
 
     /// <inheritdoc cref="Fail"/>
+    internal void FailForLackOfVoters() =>
+        Reject(Operation.CreateResult(OperationStatus.QuorumNotReached, _node.SelfId, OperationEffect.None) with { LacksVoters = true });
+
+    /// <inheritdoc cref="Fail"/>
     internal void Reject(OperationResult rejection) =>
         TrySetResult(rejection.After(WasProposed ? OperationEffect.Unknown : OperationEffect.None, Operation.ReplicaCount));
 

@@ -18,8 +18,8 @@ internal sealed class LeaveRequest(
     private volatile bool _isRequested;
     private volatile bool _isForced;
 
-    // When the last member drops the request. Only the coordinator's loop uses it.
-    private Deadline? _dropDeadline;
+    // When the last member of a ring drops the request. Only the coordinator's loop uses it.
+    private (ulong RingEpoch, Deadline DueAt)? _drop;
 
     /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
     internal bool IsRequested => _isRequested;
@@ -89,10 +89,13 @@ internal sealed class LeaveRequest(
     /// <summary>Proposes the requested leave, unless it must wait.</summary>
     internal async Task<RingChangeResult> ProposeAsync(ClusterView view, MemberRecord own)
     {
-        var isLast = view.Ring.NewRing.Members.Length < 2;
-        DropIfAlone(isAlone: isLast && !view.Ring.IsChanging);
-        if (isLast)
+        if (view.Ring.NewRing.Members.Length < 2)
         {
+            if (!view.Ring.IsChanging)
+            {
+                DropWhenDue(view);
+            }
+
             return new RingChangeRejected("The last member cannot leave.");
         }
 
@@ -116,13 +119,17 @@ internal sealed class LeaveRequest(
     /// Drops the request of the only member, which would otherwise leave as soon as another node has joined. That can end the host's
     /// shutdown, so it waits two heartbeats first: a member that has just left needs this node's confirmation.
     /// </summary>
-    private void DropIfAlone(bool isAlone)
+    private void DropWhenDue(ClusterView view)
     {
-        var heartbeat = TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs);
-        _dropDeadline = isAlone ? _dropDeadline ?? Deadline.After(2 * heartbeat, node.Time) : null;
-        if (_dropDeadline?.HasPassed(node.Time) == true)
+        if (_drop?.RingEpoch != view.RingEpoch)
         {
-            _dropDeadline = null;
+            var heartbeat = TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs);
+            var hasHadPeers = view.Members.Count > 1;
+            _drop = (view.RingEpoch, Deadline.After(hasHadPeers ? 2 * heartbeat : TimeSpan.Zero, node.Time));
+        }
+
+        if (_drop.Value.DueAt.HasPassed(node.Time))
+        {
             _isRequested = false;
             node.Logger.LogWarning("{NodeId} has cancelled its leave, because it is the last member", node.SelfId);
         }

@@ -160,6 +160,18 @@ public class LeavingMemberTests
     }
 
     [Fact]
+    public void Member_that_was_always_alone_drops_its_request_at_once()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+
+        scenario.Leave(node);
+        scenario.Run(TimeSpan.FromMilliseconds(Engine.HeartbeatIntervalMs));
+
+        Assert.False(node.Engine!.Admin.IsLeaveRequested);
+    }
+
+    [Fact]
     public void Member_rejoins_while_the_leave_of_its_successor_is_waiting()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
