@@ -39,8 +39,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         AttemptResult? last = null;
         foreach (var nodeId in proposerIds)
         {
-            // Skip an overdue replica. If it is frozen, the outcome would become unknown, which prevents the fallback to a quorum write.
-            if (last is not null && operation.Operation.Route == OperationRoute.OrderedWrite && coordinators.IsOverdue(nodeId))
+            if (last is not null && operation.Operation.Route == OperationRoute.OrderedWrite && MayPreventFallback(nodeId))
             {
                 continue;
             }
@@ -68,6 +67,12 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 
         return last;
     }
+
+    /// <summary>
+    /// Returns whether a replica is probably frozen, or has a faulty disk. It cannot propose, and asking it could leave the outcome
+    /// unknown, which rules out the fallback to a quorum write.
+    /// </summary>
+    private bool MayPreventFallback(string nodeId) => coordinators.IsOverdue(nodeId) || !selector.IsWorking(nodeId);
 
     /// <returns>Null if the proposer has not responded, and the operation has had no effect.</returns>
     private async ValueTask<AttemptResult?> ForwardAsync(

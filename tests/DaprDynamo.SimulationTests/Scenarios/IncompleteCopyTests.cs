@@ -85,18 +85,30 @@ public class IncompleteCopyTests
     public void Delete_succeeds_without_a_majority_of_voters_although_one_of_them_is_slow()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
-        var (incomplete, complete, slow) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
-        slow.Crash();
-        incomplete.LoseDisk();
-        incomplete.Start();
-        scenario.Run(TimeSpan.FromSeconds(20));
-        Assert.True(scenario.Put(complete, "value", VersionVector.Empty).HasWritten);
-        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        var (complete, slow) = WriteBesideIncompleteCopy(scenario);
         slow.LoseDisk();
         slow.Start();
         slow.Disk.ExtraLatency = TimeSpan.FromMilliseconds(400);
         scenario.Run(TimeSpan.FromSeconds(30));
         Assert.Equal([complete], scenario.Cluster.Nodes.Where(HasCompleteCopy));
+
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(complete).Status);
+    }
+
+    [Fact]
+    public void Delete_without_a_majority_of_voters_is_not_forwarded_to_a_stalled_replica()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (complete, stalled) = WriteBesideIncompleteCopy(scenario);
+        stalled.Start();
+        scenario.Run(TimeSpan.FromSeconds(5));
+        stalled.Disk.IsStalled = true;
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        // The replica neither votes nor clearly rejects the delete, as if its view were stale.
+        var network = scenario.Cluster.Network.Conditions;
+        network.Block((_, to, request) => to == stalled.NodeId && request is PrepareRequest, isUnreachable: true);
+        network.Block((_, to, request) => to == stalled.NodeId && request is CoordinateOperation);
 
         Assert.Equal(OperationStatus.Deleted, scenario.Delete(complete).Status);
     }
@@ -195,4 +207,18 @@ public class IncompleteCopyTests
 
     private static bool HasCompleteCopy(SimulatedNode node) => node.Engine is { NotServingReason: null } engine
         && engine.Admin.HasCompleteCopy(engine.Membership.Current.Settings.Space.PartitionOf(Scenario.SomeKey));
+
+    /// <summary>Stops one of three replicas, gives another a copy that stays incomplete, and writes the key.</summary>
+    private static (SimulatedNode Complete, SimulatedNode Stopped) WriteBesideIncompleteCopy(Scenario scenario)
+    {
+        var (incomplete, complete, stopped) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        stopped.Crash();
+        incomplete.LoseDisk();
+        incomplete.Start();
+        scenario.Run(TimeSpan.FromSeconds(20));
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        Assert.True(scenario.Put(complete, "value", VersionVector.Empty).HasWritten);
+        Assert.False(HasCompleteCopy(incomplete));
+        return (complete, stopped);
+    }
 }
