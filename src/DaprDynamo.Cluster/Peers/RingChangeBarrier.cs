@@ -90,10 +90,11 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
         return others.Count == 0 || others.Exists(nodeId => HasPersistedRing(nodeId, view));
     }
 
-    /// <summary>Checks that every partition that must be copied has enough current owners that are not down.</summary>
+    /// <summary>Checks that every partition that must be copied has enough current owners that can send it.</summary>
     /// <returns>The verdict. A denial names the owners of a partition that are down.</returns>
     internal Approval CheckCopySourcesAreUp(ClusterView view)
     {
+        var downId = IsForDeadMember(view) ? null : view.MemberIds.FirstOrDefault(IsDown);
         foreach (var partition in view.Ring.ReplicaMoves.PartitionsWithNewReplica)
         {
             var owners = view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds;
@@ -107,6 +108,12 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
             {
                 return Approval.Denied($"A quorum of some partitions' replicas is down ({string.Join(", ", owners.Where(IsDown))}), "
                     + "and Dynamo:SloppyQuorum is false. Start these nodes. If they are permanently lost, remove or replace them.");
+            }
+
+            // The refill may be waiting for the member that is down, whose removal this change would then block forever.
+            if (downId is not null && owners.FirstOrDefault(IsRefilling) is { } refillingId)
+            {
+                return Approval.Denied($"{refillingId} is still copying its lost data, and may need {downId}. Start or remove that node.");
             }
         }
 
@@ -122,9 +129,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     {
         var skippedIds = view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds.Where(isSkipped).ToList();
         var skipsOutgoingOwner = skippedIds.Except(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds).Any();
-        var isForDeadMember =
-            view.ChangingMembers.Any(static record => record is { IsRemoved: true } or { State: MemberState.Pending, Replaces: not null });
-        return !node.Options.SloppyQuorum && !isForDeadMember && skipsOutgoingOwner
+        return !node.Options.SloppyQuorum && !IsForDeadMember(view) && skipsOutgoingOwner
             && view.Settings.Quorum.IsIntersectingQuorum(skippedIds.Count);
     }
 
@@ -177,6 +182,11 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     private bool HasPersistedRing(string nodeId, ClusterView view) => nodeId == node.SelfId
         ? node.Members.PersistedEpoch >= view.RingEpoch
         : statuses[nodeId] is var status && view.IsRingOf(status) && status.PersistedEpoch >= view.RingEpoch;
+
+    private bool IsRefilling(string nodeId) => statuses.HealthOf(nodeId) is { IsRefilling: true } && !IsDown(nodeId);
+
+    private static bool IsForDeadMember(ClusterView view) =>
+        view.ChangingMembers.Any(static record => record is { IsRemoved: true } or { State: MemberState.Pending, Replaces: not null });
 
     private static bool IsMemberReplaced(ClusterView view, string nodeId) =>
         view.Members.Values.Any(

@@ -34,6 +34,26 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
         AssertStaysDeleted();
     }
 
+    [Fact]
+    public void Join_does_not_block_the_removal_for_which_restored_members_wait()
+    {
+        Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        Put(Nodes[0], Kept, quorum: 3);
+        var copies = Snapshot(count: 2);
+        var dead = Nodes[2];
+        Sim.Destroy(dead);
+        StopAllAndRestore(copies, isDeclared: true);
+        StartSlowly("012");
+        var joiner = Sim.Join();
+        Sim.Run(5 * LongerThanAnyTimeout);
+
+        Assert.IsType<RingChangeStarted>(Sim.Remove(Nodes[0], dead.NodeId));
+
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the removal and the join have ended");
+        Assert.Equal(OperationStatus.Found, Sim.Execute(joiner, new ReadKey(Kept, 2)).Status);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
