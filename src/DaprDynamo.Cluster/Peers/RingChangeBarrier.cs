@@ -113,7 +113,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
             // The refill may be waiting for the member that is down, whose removal this change would then block forever.
             if (downId is not null && owners.FirstOrDefault(IsRefilling) is { } refillingId)
             {
-                return Approval.Denied($"{refillingId} is still copying its lost data, and may need {downId}. Start or remove that node.");
+                return Approval.Denied($"{refillingId} is still copying its lost data while {downId} is down. Start or remove {downId}.");
             }
         }
 
@@ -183,7 +183,9 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
         ? node.Members.PersistedEpoch >= view.RingEpoch
         : statuses[nodeId] is var status && view.IsRingOf(status) && status.PersistedEpoch >= view.RingEpoch;
 
-    private bool IsRefilling(string nodeId) => statuses.HealthOf(nodeId) is { IsRefilling: true } && !IsDown(nodeId);
+    private bool IsRefilling(string nodeId) => nodeId == node.SelfId
+        ? node.Recovery.State.Transfer.IsRefill
+        : statuses.HealthOf(nodeId) is { IsRefilling: true } && !IsDown(nodeId);
 
     private static bool IsForDeadMember(ClusterView view) =>
         view.ChangingMembers.Any(static record => record is { IsRemoved: true } or { State: MemberState.Pending, Replaces: not null });
