@@ -134,7 +134,9 @@ public sealed class NginxTests(PortalFixture portal)
         for (var load = 0; load < 2; load++)
         {
             await tab.GoToAsync("/keys");
-            await tab.Button("New key").ClickAsync();
+
+            // A portal that has just started shows and hides notices above the page, which moves this button.
+            await Tab.ClickAsync(tab.Button("New key"));
             await Expect(tab.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
         }
 
