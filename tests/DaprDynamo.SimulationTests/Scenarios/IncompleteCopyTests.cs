@@ -105,12 +105,13 @@ public class IncompleteCopyTests
         stalled.Disk.IsStalled = true;
         scenario.Run(TimeSpan.FromSeconds(30));
 
-        // The replica neither votes nor clearly rejects the delete, as if its view were stale.
-        var network = scenario.Cluster.Network.Conditions;
-        network.Block((_, to, request) => to == stalled.NodeId && request is PrepareRequest, isUnreachable: true);
-        network.Block((_, to, request) => to == stalled.NodeId && request is CoordinateOperation);
+        // The replica withholds its vote at once, as if its view were stale, so it is neither suspect nor overdue.
+        scenario.Cluster.Network.Conditions.Block((_, to, request) => to == stalled.NodeId && request is PrepareRequest);
+        var isForwarded = false;
+        scenario.Cluster.Network.OnRequestSending += (_, to, request) =>
+            isForwarded |= to == stalled.NodeId && request is CoordinateOperation;
 
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(complete).Status);
+        Assert.Equal((OperationStatus.Deleted, false), (scenario.Delete(complete).Status, isForwarded));
     }
 
     [Fact]
