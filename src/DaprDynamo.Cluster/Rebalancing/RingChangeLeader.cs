@@ -70,7 +70,7 @@ internal sealed class RingChangeLeader(
         if (MustAbortRingChange(view, change, downOwners))
         {
             await PublishAsync(
-                view, [RingPlans.AbortRingChange(change)], "ring change aborted, because members that must send or receive data are down");
+                view, [RingPlans.AbortRingChange(change)], "ring change aborted, because members that it needs are down or recovering");
         }
         else if (approval.IsDenied)
         {
