@@ -52,10 +52,22 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
         var isOutdatedNonMember = SecondClusterRules.IsOutdatedNonMember(node.Members.Current, request);
         if (isOutdatedNonMember && SecondClusterRules.HasUnknownRingChange(node.Members.Current, request.Records))
         {
-            var reason = $"{request.SenderId} and {node.SelfId} belong to two clusters that have split from one, and cannot be merged. "
-                + "Keep clients away from one of them, back up what you need from it, and stop its nodes.";
-            node.Alerts.Warn($"split from {request.SenderId}", reason);
-            return new PeerFailure(PeerFailureKind.Refused, reason);
+            return RejectSecondCluster(
+                request.SenderId,
+                $"{request.SenderId} and {node.SelfId} belong to two clusters that have split from one, and cannot be merged. "
+                + "Keep clients away from one of them, back up what you need from it, and stop its nodes.");
+        }
+
+        if (SecondClusterRules.IsMember(node.Members.Current, request.SenderId))
+        {
+            node.Alerts.Resolve($"split from {request.SenderId}");
+        }
+        else if (MayBeUndoneByRestore(request.Records))
+        {
+            return RejectSecondCluster(
+                request.SenderId,
+                $"{node.SelfId} was once restored from a copy, and does not know {request.SenderId} as a member. If {request.SenderId} "
+                + "joined between that copy and the restore, stop it. It can rejoin only with an empty data directory.");
         }
 
         await MergeAsync(request.Records);
@@ -96,29 +108,21 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
             await send(new SyncMembers(node.Members.ClusterId!, VersionsIn(advertised), []), Deadline.After(SyncTimeout, node.Time));
         if (response is not MembersSynced theirs)
         {
-            if (response is PeerFailure { Kind: PeerFailureKind.Refused, IsLogged: false } rejection)
-            {
-                node.Alerts.Warn($"refusal of {nodeId}", $"{nodeId} rejected this node. {rejection.Detail}");
-            }
-
-            if (response is PeerFailure { Kind: PeerFailureKind.Refused } && statusBefore is not null)
-            {
-                statuses.RecordRejectedSync(nodeId, statusBefore);
-            }
-
+            RecordResult(nodeId, response, statusBefore);
             return;
         }
 
-        node.Alerts.Resolve($"refusal of {nodeId}");
         if (isSeed && SecondClusterRules.IsSecondCluster(advertised, theirs))
         {
             return;
         }
 
-        await MergeAsync(theirs.Records);
+        // A seed may not be a member. It still gets this node's address, with which the members can send the same records.
+        var isDistrusted = isSeed && MayBeUndoneByRestore(theirs.Records);
+        await MergeAsync(isDistrusted ? [] : theirs.Records);
         if (theirs.Wanted.IsEmpty)
         {
-            MarkSynced(nodeId);
+            RecordResult(nodeId, response, statusBefore, isDistrusted);
             return;
         }
 
@@ -133,10 +137,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
             var wanted = theirs.Wanted.Where(advertised.Members.ContainsKey).Select(wantedId => advertised.Members[wantedId]);
             var push = new SyncMembers(node.Members.ClusterId!, VersionsIn(node.Members.Current), [.. wanted]);
             var pushResponse = await send(push, Deadline.After(SyncTimeout, node.Time));
-            if (pushResponse is MembersSynced)
-            {
-                MarkSynced(nodeId);
-            }
+            RecordResult(nodeId, pushResponse, statusBefore, isDistrusted);
         }
     }
 
@@ -158,6 +159,37 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
 
         await MergeAsync(theirs.Records);
         return true;
+    }
+
+    private bool MayBeUndoneByRestore(ImmutableArray<MemberRecord> records) =>
+        node.Recovery.State.Rollback.HasAbandonedHistory && SecondClusterRules.HasUnknownRingChange(node.Members.Current, records);
+
+    private PeerFailure RejectSecondCluster(string senderId, string reason)
+    {
+        node.Alerts.Warn($"split from {senderId}", reason);
+        return new(PeerFailureKind.Refused, reason);
+    }
+
+    /// <summary>Records the last response of a sync that this node initiated.</summary>
+    /// <param name="statusBefore">The peer's status before the sync; null for none.</param>
+    /// <param name="isIncomplete">Whether this node has discarded the peer's records.</param>
+    private void RecordResult(string nodeId, PeerResponse response, MemberStatus? statusBefore, bool isIncomplete = false)
+    {
+        if (response is MembersSynced && !isIncomplete)
+        {
+            node.Alerts.Resolve($"refusal of {nodeId}");
+            MarkSynced(nodeId);
+        }
+
+        if (response is PeerFailure { Kind: PeerFailureKind.Refused, IsLogged: false } rejection)
+        {
+            node.Alerts.Warn($"refusal of {nodeId}", $"{nodeId} rejected this node. {rejection.Detail}");
+        }
+
+        if (response is PeerFailure { Kind: PeerFailureKind.Refused } && statusBefore is not null)
+        {
+            statuses.RecordRejectedSync(nodeId, statusBefore);
+        }
     }
 
     /// <summary>

@@ -8,6 +8,11 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Recognizes a second cluster with this cluster's ID: nodes outside this cluster that have missed a removal, and have changed their own
 /// ring since. Gossip must not merge the two. Each may have removed the other's members, or given partitions to nodes that never copied
 /// them from this side. Nor may a second cluster receive this side's records, because it could no longer be recognized afterwards.
+/// <para>
+/// A restore also leaves a second cluster behind: the nodes that joined after the copies were taken. They have missed no removal, and look
+/// like members that joined while this node was down. A node that has completed a restore therefore takes ring changes only from members,
+/// a majority of whom know of every change that still holds.
+/// </para>
 /// </summary>
 internal static class SecondClusterRules
 {
@@ -18,10 +23,12 @@ internal static class SecondClusterRules
         var removedIds = request.Versions
             .Where(version => version.Incarnation < view.Members.GetValueOrDefault(version.NodeId)?.Incarnation)
             .Select(version => version.NodeId).ToList();
-        var isMember = view.Members.GetValueOrDefault(request.SenderId) is { IsInCluster: true, IsRemoved: false }
-            && !removedIds.Contains(request.SenderId);
+        var isMember = IsMember(view, request.SenderId) && !removedIds.Contains(request.SenderId);
         return !isMember && removedIds.Count > 0;
     }
+
+    internal static bool IsMember(ClusterView view, string nodeId) =>
+        view.Members.GetValueOrDefault(nodeId) is { IsInCluster: true, IsRemoved: false };
 
     /// <summary>Returns whether a node that may not be a member has responded to a sync from a second cluster.</summary>
     internal static bool IsSecondCluster(ClusterView view, MembersSynced response) =>

@@ -40,6 +40,9 @@ public sealed record RollbackDetection
     /// <summary>Whether this process has purged restored values.</summary>
     public bool HasPurged => PurgedAt != Never;
 
+    /// <summary>Whether this or an earlier process has begun a new history of the disk, and no further rollback is pending.</summary>
+    public bool HasAbandonedHistory => Watermarks.HistoryId != 0 && !IsPending;
+
     public bool HasUnsavedChanges => !Watermarks.IsUnchangedSince(DurableWatermarks);
 
     internal long PurgedAt { get; private init; } = Never;

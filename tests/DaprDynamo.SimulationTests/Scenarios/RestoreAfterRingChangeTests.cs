@@ -34,6 +34,82 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
         AssertStaysDeleted();
     }
 
+    /// <summary>It lacks the writes since the restore, so it must not take its partitions back.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Member_that_joined_after_the_copies_stays_out_once_the_others_serve(bool isFirstAfterRestart)
+    {
+        var joined = RestoreAllButLaterMember();
+        StartSlowly("012");
+        if (isFirstAfterRestart)
+        {
+            Nodes.ForEach(node => node.Crash());
+        }
+
+        StartSlowly("3012");
+
+        Assert.All(Nodes[..3], node => Assert.Null(node.RecordOf(joined)));
+        Assert.Equal(OperationStatus.NotFound, Sim.Get(Nodes[0], quorum: 3).Status);
+        Assert.NotEqual(OperationStatus.Found, Sim.Get(joined).Status);
+    }
+
+    [Fact]
+    public void Restored_node_takes_no_ring_change_from_a_seed_that_joined_after_the_copies()
+    {
+        var joined = RestoreAllButLaterMember();
+        StartSlowly("012");
+        Nodes[2].Crash();
+        var seedSyncCount = 0;
+        Sim.Cluster.Network.OnRequestSending += (_, to, request) => seedSyncCount += to == joined.NodeId && request is SyncMembers ? 1 : 0;
+
+        StartSlowly("3");
+
+        Assert.NotEqual(0, seedSyncCount);
+        Assert.All(Nodes[..2], node => Assert.Null(node.RecordOf(joined)));
+    }
+
+    [Fact]
+    public void Member_that_joined_after_the_copies_joins_again_with_an_empty_disk()
+    {
+        var joined = RestoreAllButLaterMember();
+        StartSlowly("0123");
+        joined.LoseDisk();
+
+        joined.Start();
+
+        Sim.RunUntil(() => Nodes[0].RecordOf(joined) is { State: MemberState.Ready }, "the node has joined again");
+        Assert.Equal(OperationStatus.Found, Sim.Execute(joined, new ReadKey(Kept, 3)).Status);
+    }
+
+    [Fact]
+    public void Member_that_joined_after_the_copies_keeps_its_writes_if_it_runs_during_the_restore()
+    {
+        var joined = RestoreAllButLaterMember();
+
+        StartSlowly("3012");
+
+        Assert.All(Nodes, node => Assert.Equal(MemberState.Ready, node.RecordOf(joined)?.State));
+        Assert.Equal(OperationStatus.Found, Sim.Get(Nodes[0], quorum: 3).Status);
+    }
+
+    [Fact]
+    public void Node_that_was_once_restored_learns_of_a_join_that_it_has_missed()
+    {
+        Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        StopAllAndRestore(Snapshot(count: 1), isDeclared: true);
+        StartSlowly("0123");
+        Nodes[0].Crash();
+        Sim.Run(5 * LongerThanAnyTimeout);
+        var joined = Sim.Join();
+        Sim.RunUntil(() => Nodes[1].RecordOf(joined) is { State: MemberState.Ready }, "the fifth node has joined");
+
+        StartSlowly("0");
+
+        Assert.Equal(MemberState.Ready, Nodes[0].RecordOf(joined)?.State);
+    }
+
     [Fact]
     public void Join_does_not_block_the_removal_for_which_restored_members_wait()
     {
@@ -166,6 +242,19 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
 
         Sim.RunUntil(() => Sim.Cluster.View is { MemberIds.Length: 2, Ring.IsChanging: false }, "both ring changes have ended");
         Assert.Contains(restored.Take(2), node => Scenario.StoredAt(node).IsLive);
+    }
+
+    /// <summary>Leaves all nodes stopped, and only the returned one with the value of <see cref="Scenario.SomeKey"/>.</summary>
+    private SimulatedNode RestoreAllButLaterMember()
+    {
+        Put(Nodes[0], Kept, quorum: 3);
+        var copies = Snapshot(count: 3);
+        var joined = Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        Put(joined, Scenario.SomeKey, quorum: 3);
+        Assert.True(Scenario.StoredAt(joined).IsLive);
+        StopAllAndRestore(copies, isDeclared: true);
+        return joined;
     }
 
     /// <summary>Leaves all nodes stopped, and only the leaving one with the value of <see cref="Scenario.SomeKey"/>.</summary>
