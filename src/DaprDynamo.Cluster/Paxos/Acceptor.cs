@@ -196,7 +196,10 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
     private async Task RespondAsync(Change change, PeerResponse?[] responses)
     {
         var response = change.Failure is { } failure ? LocalReplica.FailureOf(failure) : change.Response!;
-        if (change.Request is AcceptRequest { PeerCount: > 0 } accept && response is AcceptorResponse { IsGranted: true })
+
+        // An incomplete copy may lack a later promise, so its vote must not count once the copy is complete.
+        var isVote = response is AcceptorResponse { IsGranted: true, HasCompletePartitionCopy: true };
+        if (isVote && change.Request is AcceptRequest { PeerCount: > 0 } accept)
         {
             registers.InProgress.AddVote(accept.Key, new(accept.Proposal.Id, accept.PeerCount));
         }

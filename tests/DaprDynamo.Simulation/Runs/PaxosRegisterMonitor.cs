@@ -100,7 +100,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     /// <summary>Treats a proposal as chosen once all peers of its proposer have accepted it, because readers do.</summary>
     private void RecordVote(string nodeId, PeerRequest request, PeerResponse response)
     {
-        if (request is not AcceptRequest { PeerCount: > 0 } accept || response is not AcceptorResponse { IsGranted: true })
+        if (request is not AcceptRequest { PeerCount: > 0 } accept
+            || response is not AcceptorResponse { IsGranted: true, HasCompletePartitionCopy: true })
         {
             return;
         }

@@ -3,10 +3,12 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
 
@@ -112,6 +114,30 @@ public class IncompleteCopyTests
             isForwarded |= to == stalled.NodeId && request is CoordinateOperation;
 
         Assert.Equal((OperationStatus.Deleted, false), (scenario.Delete(complete).Status, isForwarded));
+    }
+
+    /// <summary>It may have lost a later promise. A reader would count the vote once the copy is complete.</summary>
+    [Fact]
+    public void Replica_with_an_incomplete_copy_remembers_no_vote_for_readers()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (complete, incomplete) = (scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        incomplete.LoseDisk();
+        incomplete.Start();
+        scenario.Run(TimeSpan.FromSeconds(5));
+        var proposal = ProposalOf(new Ballot(1, 1), "value");
+
+        Assert.Equal((new PeerVote(proposal.Id, 2), default(PeerVote)), (AcceptAndReadVote(complete), AcceptAndReadVote(incomplete)));
+
+        PeerVote AcceptAndReadVote(SimulatedNode node)
+        {
+            var clock = Assert.IsType<Pong>(scenario.Send(node, Ping.Instance)).Clock;
+            scenario.Send(node, new AcceptRequest(Scenario.SomeKey, proposal, Basis: null, clock) { PeerCount = 2 });
+            var read = Assert.IsType<AcceptorResponse>(scenario.Send(node, new PrepareRequest(Scenario.SomeKey, Ballot.None)));
+            Assert.Equal(proposal.Id, read.Register.Accepted?.Id);
+            return read.LastPeerVote;
+        }
     }
 
     [Fact]
