@@ -52,11 +52,12 @@ internal sealed class MemberGossip(
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
     internal string? NotServingReason
     {
-        get => claim.NotServingReason ?? rollbacks.PurgeDescription ?? field ?? Seeds.NotServingReason;
+        get => claim.NotServingReason ?? sync.Exclusion.NotServingReason ?? rollbacks.PurgeDescription ?? field ?? Seeds.NotServingReason;
         private set;
     } = "The node has just started.";
 
-    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients && Seeds.MayServe && !claim.HasYielded;
+    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients && Seeds.MayServe && !claim.HasYielded
+        && sync.Exclusion.NotServingReason is null;
 
     /// <summary>
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve
@@ -146,6 +147,7 @@ internal sealed class MemberGossip(
     {
         { OlderClusterSeed: { } seed } members when !members.Current.MemberIds.Contains(request.Self.NodeId) => new PeerFailure(
             PeerFailureKind.Refused, $"{node.SelfId} belongs to a second cluster: {seed} is a member of an older one."),
+        _ when sync.Exclusion.NotServingReason is { } exclusion => new PeerFailure(PeerFailureKind.Refused, exclusion),
         { ClusterId: { } clusterId } members => new MembersSynced(clusterId, [.. members.Current.Members.Values], []),
         _ => bootstrapper.Respond(request),
     };

@@ -21,9 +21,16 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     private readonly HashSet<(string ClusterId, string NodeId)> _claimants = [];
     private readonly Lock _lock = new();
 
+    internal ExclusionDetector Exclusion { get; } = new(node, statuses);
+
     /// <summary>Responds to a sync that a peer initiated.</summary>
     internal async Task<PeerResponse> RespondAsync(SyncMembers request)
     {
+        if (Exclusion.NotServingReason is { } exclusion)
+        {
+            return new PeerFailure(PeerFailureKind.Refused, exclusion);
+        }
+
         if (node.Members.ClusterId is not { } clusterId)
         {
             return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} has not joined a cluster yet.");
@@ -66,8 +73,9 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
         {
             return RejectSecondCluster(
                 request.SenderId,
-                $"{node.SelfId} was once restored from a copy, and does not know {request.SenderId} as a member. If {request.SenderId} "
-                + "joined between that copy and the restore, stop it. It can rejoin only with an empty data directory.");
+                $"{node.SelfId} does not know {request.SenderId} as a member. If all nodes were restored from copies that predate the join "
+                + $"of {request.SenderId}, stop it: it can rejoin only with an empty data directory. If instead {node.SelfId} has missed "
+                + $"that join, and this warning persists, restart {node.SelfId} with a file named 'restored' in its data directory.");
         }
 
         await MergeAsync(request.Records);
@@ -102,6 +110,11 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     /// </summary>
     internal async Task SyncAsync(string nodeId, bool isSeed, Func<PeerRequest, Deadline, Task<PeerResponse>> send)
     {
+        if (Exclusion.NotServingReason is not null)
+        {
+            return;
+        }
+
         var advertised = node.Members.Current;
         var statusBefore = statuses[nodeId];
         var response =
@@ -138,6 +151,10 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
             var push = new SyncMembers(node.Members.ClusterId!, VersionsIn(node.Members.Current), [.. wanted]);
             var pushResponse = await send(push, Deadline.After(SyncTimeout, node.Time));
             RecordResult(nodeId, pushResponse, statusBefore, isDistrusted);
+            if (pushResponse is PeerFailure { Kind: PeerFailureKind.Refused } rejection)
+            {
+                Exclusion.RecordRejection(nodeId, rejection.Detail);
+            }
         }
     }
 
@@ -162,7 +179,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     }
 
     private bool MayBeUndoneByRestore(ImmutableArray<MemberRecord> records) =>
-        node.Recovery.State.Rollback.HasAbandonedHistory && SecondClusterRules.HasUnknownRingChange(node.Members.Current, records);
+        node.Recovery.State.Rollback.KnowsOfCompletedRestore && SecondClusterRules.HasUnknownRingChange(node.Members.Current, records);
 
     private PeerFailure RejectSecondCluster(string senderId, string reason)
     {

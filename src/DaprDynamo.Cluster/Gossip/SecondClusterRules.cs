@@ -10,8 +10,8 @@ namespace DaprDynamo.Cluster.Gossip;
 /// them from this side. Nor may a second cluster receive this side's records, because it could no longer be recognized afterwards.
 /// <para>
 /// A restore also leaves a second cluster behind: the nodes that joined after the copies were taken. They have missed no removal, and look
-/// like members that joined while this node was down. A node that has completed a restore therefore takes ring changes only from members,
-/// a majority of whom know of every change that still holds.
+/// like members that joined while this node was down. A node that knows of a completed restore therefore takes ring changes only from
+/// members, a majority of whom know of every change that still holds.
 /// </para>
 /// </summary>
 internal static class SecondClusterRules

@@ -32,6 +32,10 @@ public sealed record DiskWatermarks(bool IsShutDown, ulong Own)
 
     internal bool HasStartInDoubt { get; private init; }
 
+    /// <summary>Whether this node's watermark or a peer's has skipped a range on its disk, as it does at a restore.</summary>
+    internal bool MayFollowRestore => Peers.Values.Select(static peer => peer.LatestWatermark).Append(Own)
+        .Any(static watermark => watermark % (1UL << DiskGenerationShift) >= DiskVersion.FirstAfterRestore(0));
+
     /// <summary>Replaced whenever a stored field of a peer changes, so that a heartbeat without news causes no write.</summary>
     private object PeersRevision { get; init; } = new();
 

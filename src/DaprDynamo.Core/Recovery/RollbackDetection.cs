@@ -40,8 +40,8 @@ public sealed record RollbackDetection
     /// <summary>Whether this process has purged restored values.</summary>
     public bool HasPurged => PurgedAt != Never;
 
-    /// <summary>Whether this or an earlier process has begun a new history of the disk, and no further rollback is pending.</summary>
-    public bool HasAbandonedHistory => Watermarks.HistoryId != 0 && !IsPending;
+    /// <summary>Whether this node or a peer may have completed a restore. False while a rollback of this node is pending.</summary>
+    public bool KnowsOfCompletedRestore => !IsPending && Watermarks.MayFollowRestore;
 
     public bool HasUnsavedChanges => !Watermarks.IsUnchangedSince(DurableWatermarks);
 

@@ -51,7 +51,44 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
 
         Assert.All(Nodes[..3], node => Assert.Null(node.RecordOf(joined)));
         Assert.Equal(OperationStatus.NotFound, Sim.Get(Nodes[0], quorum: 3).Status);
-        Assert.NotEqual(OperationStatus.Found, Sim.Get(joined).Status);
+        Assert.Equal(OperationStatus.NotServing, Sim.Get(joined, quorum: 1).Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Member_that_was_never_restored_rejects_one_that_joined_after_the_copies(bool isNew)
+    {
+        var joined = RestoreAllButLaterMember();
+        StartSlowly("012");
+        var other = isNew ? Sim.Join() : Nodes[0];
+        if (!isNew)
+        {
+            other.LoseDisk();
+            other.Start();
+        }
+
+        Sim.Run(LongerThanAnyTimeout);
+
+        StartSlowly("3");
+
+        Assert.Equal(MemberState.Ready, other.RecordOf(other)?.State);
+        Assert.All(Nodes.Where(node => node != joined), node => Assert.Null(node.RecordOf(joined)));
+    }
+
+    [Fact]
+    public void Rejected_member_does_not_enter_through_a_node_that_is_restored_later()
+    {
+        var joined = RestoreAllButLaterMember();
+        StartSlowly("0123");
+        Nodes[0].RestoreDisk(Snapshot(count: 1)[0], isDeclared: true);
+
+        // Without heartbeats, its restore stays pending.
+        Sim.Cluster.Network.Conditions.Block((from, _, request) => from == Nodes[0].NodeId && request is Ping);
+
+        StartSlowly("0");
+
+        Assert.All(Nodes[..3], node => Assert.Null(node.RecordOf(joined)));
     }
 
     [Fact]
