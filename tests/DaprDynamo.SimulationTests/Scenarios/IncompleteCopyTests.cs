@@ -132,9 +132,10 @@ public class IncompleteCopyTests
 
         PeerVote AcceptAndReadVote(SimulatedNode node)
         {
+            SendPrepare(scenario, node, proposal.Id.Ballot);
             var clock = Assert.IsType<Pong>(scenario.Send(node, Ping.Instance)).Clock;
             scenario.Send(node, new AcceptRequest(Scenario.SomeKey, proposal, Basis: null, clock) { PeerCount = 2 });
-            var read = Assert.IsType<AcceptorResponse>(scenario.Send(node, new PrepareRequest(Scenario.SomeKey, Ballot.None)));
+            var read = Assert.IsType<AcceptorResponse>(SendPrepare(scenario, node, Ballot.None));
             Assert.Equal(proposal.Id, read.Register.Accepted?.Id);
             return read.LastPeerVote;
         }
