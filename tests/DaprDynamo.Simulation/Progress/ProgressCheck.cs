@@ -174,18 +174,43 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         faults.EndPartialMessageLoss();
         simulator.RunFor(SettleTime, options.MaxEvents);
         var maxChanges = MaxIdleChangesPerNode * cluster.Nodes.Count;
-
-        // Slow disks may still be working through a backlog, but that ends, and a retry loop does not.
-        var changes = int.MaxValue;
-        for (var period = 0; period < MaxIdlePeriods && changes > maxChanges; period++)
+        var changes = WaitForIdleDisks(maxChanges);
+        if (changes > maxChanges && TryLetCommitsArriveInTime())
         {
-            changes = CountIdleChanges();
+            changes = WaitForIdleDisks(maxChanges);
         }
 
         if (changes > maxChanges)
         {
             Report($"the nodes changed {changes} registers in {IdleTime.TotalSeconds} s without client requests.");
         }
+    }
+
+    /// <summary>Slow disks may still be working through a backlog, but that ends, and a retry loop does not.</summary>
+    /// <returns>The changes in the last period.</returns>
+    private int WaitForIdleDisks(int maxChanges)
+    {
+        var changes = int.MaxValue;
+        for (var period = 0; period < MaxIdlePeriods && changes > maxChanges; period++)
+        {
+            changes = CountIdleChanges();
+        }
+
+        return changes;
+    }
+
+    /// <summary>
+    /// Speeds up the disks on which a recovery outlasts the run's message lifetime, so that they reject every commit as too old. That
+    /// cannot happen with the product's lifetime, which is far longer than a recovery's timeout.
+    /// </summary>
+    /// <returns>Whether any disk was that slow.</returns>
+    private bool TryLetCommitsArriveInTime()
+    {
+        // Each of the three rounds can wait for a sync in progress, and then for its own.
+        var maxLatency = TimeSpan.FromMilliseconds(options.Engine.MessageLifetimeMs / 6.0);
+        var slow = cluster.Nodes.Where(node => node.Disk.ExtraLatency > maxLatency).ToList();
+        slow.ForEach(node => node.Disk.ExtraLatency = maxLatency / 2);
+        return slow.Count > 0;
     }
 
     private int CountIdleChanges()
