@@ -92,7 +92,7 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
     }
 
     [Fact]
-    public void Restored_node_takes_no_ring_change_from_a_seed_that_joined_after_the_copies()
+    public void Restored_node_takes_no_ring_change_from_a_seed_that_joined_later()
     {
         var joined = RestoreAllButLaterMember();
         StartSlowly("012");
@@ -120,7 +120,7 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
     }
 
     [Fact]
-    public void Member_that_joined_after_the_copies_keeps_its_writes_if_it_runs_during_the_restore()
+    public void Later_member_keeps_its_writes_if_it_runs_during_the_restore()
     {
         var joined = RestoreAllButLaterMember();
 
