@@ -200,18 +200,28 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     }
 
     /// <summary>
-    /// Speeds up the disks on which a recovery outlasts the run's message lifetime, so that they reject every commit as too old. That
-    /// cannot happen with the product's lifetime, which is far longer than a recovery's timeout.
+    /// A disk on which a recovery outlasts the run's message lifetime rejects each commit as too old, so the recovery repeats. The
+    /// product's lifetime is far longer than a recovery's timeout. This speeds up such a disk, but only if it has missed a commit.
     /// </summary>
     /// <returns>Whether any disk was that slow.</returns>
     private bool TryLetCommitsArriveInTime()
     {
         // Each of the three rounds can wait for a sync in progress, and then for its own.
         var maxLatency = TimeSpan.FromMilliseconds(options.Engine.MessageLifetimeMs / 6.0);
-        var slow = cluster.Nodes.Where(node => node.Disk.ExtraLatency > maxLatency).ToList();
+        var slow = cluster.Nodes.Where(node => node.Disk.ExtraLatency > maxLatency && HasMissedCommit(node)).ToList();
         slow.ForEach(node => node.Disk.ExtraLatency = maxLatency / 2);
         return slow.Count > 0;
     }
+
+    /// <summary>Returns whether a node still holds a proposal although another has committed that or a later one.</summary>
+    private bool HasMissedCommit(SimulatedNode node) => (
+        from partition in Enumerable.Range(0, options.Partitions)
+        from stored in StoredPages.RegistersOf(node.Disk.DurableStore, partition)
+        let accepted = StoredPages.RegisterOf(node.Disk.DurableStore, stored.Key).Accepted
+        where accepted is not null
+        from other in cluster.Nodes
+        where StoredPages.RegisterOf(other.Disk.DurableStore, stored.Key).LastCommittedProposalId >= accepted.Id
+        select stored.Key).Any();
 
     private int CountIdleChanges()
     {
