@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
@@ -72,7 +73,7 @@ internal sealed class BackupRun(BackupOptions options)
             {
                 peakSizeBytes = Math.Max(peakSizeBytes, tool.Usage.MemorySizeBytes);
             }
-            catch (InvalidOperationException)
+            catch (Exception failure) when (failure is InvalidOperationException or Win32Exception)
             {
                 // The process has exited since the check.
             }
