@@ -11,7 +11,7 @@ x-service: &service
 services:
   portal:
     <<: *service
-    image: daprdynamo-portal:0.8.0
+    image: daprdynamo-portal:0.9.0
     pull_policy: never
     network_mode: host
     read_only: true

@@ -13,7 +13,7 @@ x-service: &service
 services:
   node:
     <<: *service
-    image: ${NODE_IMAGE:-daprdynamo-node}:0.8.0
+    image: ${NODE_IMAGE:-daprdynamo-node}:0.9.0
     pull_policy: never
     read_only: true
     environment:

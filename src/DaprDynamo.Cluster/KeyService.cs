@@ -7,7 +7,6 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Filtering;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster;
@@ -87,9 +86,6 @@ public sealed class KeyService
     public Task<TransactionResult> TransactAsync(Transaction transaction, MemoryLease? response, Deadline deadline) =>
         _transactions.ExecuteAsync(transaction, response, deadline);
 
-    /// <summary>Whether all members evaluate filters. One of release 0.7.0 would ignore them.</summary>
-    public bool SupportsFilters => _members.Current.AllMembersSupport(Feature.Release8);
-
     /// <summary>Lists one page of keys with the cluster's read quorum.</summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
@@ -108,7 +104,7 @@ public sealed class KeyService
         CancellationToken cancellationToken) => FindKeysAsync(range, filter: null, limit, effort, consistency, deadline, cancellationToken);
 
     /// <summary>Lists one page of the keys that have a matching value. Candidates may include keys whose value no longer matches.</summary>
-    /// <param name="filter">Null for all keys. Any other needs <see cref="SupportsFilters"/>.</param>
+    /// <param name="filter">Null for all keys.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> FindKeysAsync(
         ScanRange range, ValueFilter? filter, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,

@@ -262,7 +262,7 @@ internal sealed class ClusterBootstrapper(
         var bootstrapRecord = node.Members.CreateNewMemberRecord(node.Members.Current) with
         {
             Replaces = null,
-            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release8Held : Feature.Release8,
+            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release9Held : Feature.Release9,
         };
         var settings = node.Members.Options.Settings;
         var clusterId = ClusterIds.Create(node.SelfId, node.Time.GetUtcNow(), random.Next());

@@ -19,9 +19,6 @@ public enum IndexChangeResult
 
     /// <summary>The cluster has <see cref="IndexCatalog.MaxIndexCount"/> indexes.</summary>
     TooMany,
-
-    /// <summary>The cluster's upgrade is not final.</summary>
-    NotSupportedYet,
 }
 
 /// <summary>An index of the cluster.</summary>
@@ -74,7 +71,7 @@ public sealed class ClusterIndexes
     internal async Task GossipAsync(Random random, CancellationToken cancellationToken)
     {
         var diverged = _node.Members.Current.MemberIds.RemoveAll(nodeId =>
-            _statuses.LatestOf(nodeId) is not { IsUpgraded: true } pong || pong.IndexDigest == Digest || _detector.IsSuspect(nodeId));
+            _statuses.LatestOf(nodeId) is not { } pong || pong.IndexDigest == Digest || _detector.IsSuspect(nodeId));
         if (!diverged.IsEmpty)
         {
             await SyncAsync(diverged[random.Next(diverged.Length)], cancellationToken);
@@ -83,11 +80,6 @@ public sealed class ClusterIndexes
 
     private async Task<IndexChangeResult> ChangeAsync(IndexDefinition index, bool isRemoval)
     {
-        if (!_local.IsSupported)
-        {
-            return IndexChangeResult.NotSupportedYet;
-        }
-
         // Collect the other members' changes first, so that this one overrides them, and so that they count toward the limit.
         await SyncWithAllAsync(CancellationToken.None);
         var result = IndexChangeResult.Unchanged;
@@ -112,7 +104,7 @@ public sealed class ClusterIndexes
     /// <returns>The indexes that each peer has built.</returns>
     private async Task<Dictionary<string, ImmutableArray<IndexDefinition>>> SyncWithAllAsync(CancellationToken cancellationToken)
     {
-        var peerIds = _local.IsSupported ? _node.Members.Current.MemberIds.Remove(_node.SelfId).RemoveAll(_detector.IsSuspect) : [];
+        var peerIds = _node.Members.Current.MemberIds.Remove(_node.SelfId).RemoveAll(_detector.IsSuspect);
         var built = await Task.WhenAll(peerIds.Select(nodeId => SyncAsync(nodeId, cancellationToken)));
         return peerIds.Zip(built).ToDictionary(StringComparer.Ordinal);
     }

@@ -5,7 +5,6 @@ using DaprDynamo.Cluster.Messages.Wire;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Filtering;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
 
@@ -29,9 +28,6 @@ internal sealed class LocalIndexes(NodeContext node, IRecordStore store, IndexCa
 
     /// <summary>The indexes that this node has built.</summary>
     internal ImmutableArray<IndexDefinition> Complete => _lastStep.Complete;
-
-    /// <summary>Whether the upgrade is final. The previous release would not maintain an index, and so leave a wrong one behind.</summary>
-    internal bool IsSupported => node.Members.Current.AllMembersSupport(Feature.Release8);
 
     internal static async Task<LocalIndexes> OpenAsync(NodeContext node, IRecordStore store, CancellationToken cancellationToken)
     {
@@ -62,7 +58,7 @@ internal sealed class LocalIndexes(NodeContext node, IRecordStore store, IndexCa
         while (true)
         {
             var catalog = _catalog;
-            var step = !catalog.Changes.IsEmpty && IsSupported ? await RunStepAsync(catalog, stopping) : null;
+            var step = catalog.Changes.IsEmpty ? null : await RunStepAsync(catalog, stopping);
             _lastStep = step ?? _lastStep;
             loop.CompletePass();
             await loop.IdleAsync(_changed.WaitAsync(PauseAfter(step, catalog), node.Time, stopping));

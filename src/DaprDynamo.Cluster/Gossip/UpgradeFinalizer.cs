@@ -22,7 +22,7 @@ internal sealed class UpgradeFinalizer(NodeContext node, PeerStatusTable statuse
         }
 
         var isFinalized = await node.Members.UpdateMembersAsync(latest =>
-            IsDue(latest) ? [latest.Members[node.SelfId].WithNextVersion() with { NewestSupportedFeature = Feature.Release8 }] : []);
+            IsDue(latest) ? [latest.Members[node.SelfId].WithNextVersion() with { NewestSupportedFeature = Feature.Release9 }] : []);
         if (isFinalized)
         {
             node.Logger.LogInformation(
@@ -33,7 +33,7 @@ internal sealed class UpgradeFinalizer(NodeContext node, PeerStatusTable statuse
     private bool IsDue(ClusterView view)
     {
         var own = view.Members.GetValueOrDefault(node.SelfId);
-        if (own is not { IsInCluster: true, IsRemoved: false, NewestSupportedFeature: < Feature.Release8 })
+        if (own is not { IsInCluster: true, IsRemoved: false, NewestSupportedFeature: < Feature.Release9 })
         {
             return false;
         }

@@ -15,12 +15,12 @@ internal static class IncompatibleRelease
 
     internal static string DescribeTooOld(IReadOnlyList<MemberRecord> members)
     {
-        var olderIds = members.Where(static member => member.NewestSupportedFeature < Feature.Release7Held)
+        var olderIds = members.Where(static member => member.NewestSupportedFeature < Feature.Release8Held)
             .Select(static member => member.NodeId).ToList();
         return olderIds.Count > 0
             ? $"This release can run only beside release {Previous}, but these members have an older one: "
                 + $"{string.Join(", ", olderIds)}. Either upgrade all nodes in steps, one release at a time "
-                + $"({UpgradeState.EarlierCommits}), {StopAll}"
+                + $"(see src/docs/upgrading.md), {StopAll}"
             : $"The upgrade to release {Previous} is not final on these members: "
                 + $"{string.Join(", ", members.Select(static member => member.NodeId))}. Either run all members with {Previous} and "
                 + $"without Dynamo:HoldUpgrade until 'daprdynamo members' says that the cluster cannot go back, {StopAll}";

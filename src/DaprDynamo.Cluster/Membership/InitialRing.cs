@@ -21,7 +21,7 @@ public static class InitialRing
             ring.Add(new RingMember(nodeId, zone, tokens));
             records.Add(new MemberRecord(nodeId, address, zone, MemberState.Ready, Incarnation: 1, Version: 1, tokens)
             {
-                NewestSupportedFeature = Feature.Release8,
+                NewestSupportedFeature = Feature.Release9,
             });
         }
 

@@ -356,7 +356,7 @@ internal sealed class MemberTable(
         _persistedSeedCheck = seedCheck;
     }
 
-    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release8;
+    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release9;
 
     /// <summary>
     /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring

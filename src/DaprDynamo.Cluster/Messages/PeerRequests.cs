@@ -179,8 +179,7 @@ internal sealed record ListKeys(ImmutableArray<int> Partitions, ScanRange Range,
     : PeerRequest(ring: RingRequirement.AdjacentStep, readsStoredData: true)
 {
     /// <summary>
-    /// Selects the keys of which the receiver stores a matching value; null for all. It needs <see cref="Feature.Release8"/>, because an
-    /// older node would ignore it.
+    /// Selects the keys of which the receiver stores a matching value; null for all.
     /// </summary>
     public ValueFilter? Filter { get; init; }
 }

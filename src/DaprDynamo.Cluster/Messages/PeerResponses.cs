@@ -164,7 +164,7 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
 /// <param name="Status">The responder's progress in ring changes.</param>
 internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 {
-    internal const int CurrentReleaseNumber = 4;
+    internal const int CurrentReleaseNumber = 5;
 
     /// <summary>The responder's wall-clock time, in milliseconds since 1970.</summary>
     public long WallClockUnixMs { get; init; }
@@ -181,7 +181,7 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>Echoes <see cref="Ping.PaddingSizeBytes"/>.</summary>
     public int PaddingSizeBytes { get; init; }
 
-    /// <summary>The responder's release: 3 for 0.7.0, and one more for each later release.</summary>
+    /// <summary>The responder's release: 4 for 0.8.0, and one more for each later release.</summary>
     public int ReleaseNumber { get; init; }
 
     /// <summary>Whether the responder runs this release or a later one. Its member record shows that only once it has started.</summary>

@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Operations;
@@ -79,9 +78,8 @@ internal sealed class BatchOrder(NodeContext node, BatchResults results, Func<ul
         _wave.Add((index, isFirst ? null : LinkTo(place)));
     }
 
-    /// <summary>A proposer of the previous release would ignore the link.</summary>
-    private bool MayFollow(WriteKey write, int place) => place != Closed && write.IsLinearizable
-        && results.Operations[_wave[place].Index].IsLinearizable && node.Members.Current.AllMembersSupport(Feature.Release8);
+    private bool MayFollow(WriteKey write, int place) =>
+        place != Closed && write.IsLinearizable && results.Operations[_wave[place].Index].IsLinearizable;
 
     /// <summary>Returns the link that follows a write of the wave, and makes that write the start of a chain if it is in none.</summary>
     private WriteLink LinkTo(int place)

@@ -172,8 +172,8 @@ public static class KeyApi
     public const string NotAfterHeader = "X-Dynamo-Not-After";
 
     /// <summary>
-    /// The response header that accompanies <see cref="ClusterTimeHeader"/>, with the value <see cref="AllWritesLimited"/>, once the
-    /// cluster's upgrade is final. Without it, send <see cref="NotAfterHeader"/> only with linearizable writes.
+    /// The response header that accompanies <see cref="ClusterTimeHeader"/>, with the value <see cref="AllWritesLimited"/>. Without it,
+    /// a client of release 0.8.0 sends <see cref="NotAfterHeader"/> only with linearizable writes.
     /// </summary>
     public const string LimitedWritesHeader = "X-Dynamo-Limited-Writes";
 

@@ -138,7 +138,7 @@ public sealed record MemberRecord(
     /// </summary>
     public ulong RingChangeStepCount { get; init; }
 
-    /// <summary>The member's latest changes, oldest first, for operators. Release 0.7.0 drops them from its copy of the record.</summary>
+    /// <summary>The member's latest changes, oldest first, for operators. Releases before 0.8.0 recorded none.</summary>
     public ImmutableArray<MembershipChange> Changes { get; init; } = [];
 
     /// <summary>The member's disk generation. It increases whenever the member restarts with an empty disk.</summary>

@@ -65,7 +65,7 @@ public static class MemberRecordCodec
             Write(writer, record.ZoneTableAfterRingChange);
         }
 
-        // The changes come last, where release 0.7.0 ignores them.
+        // The changes come last, because the records that releases before 0.8.0 stored end here.
         if (!record.Changes.IsEmpty)
         {
             Write(writer, record.Changes);

@@ -33,7 +33,7 @@ public enum RingRelation
 /// <param name="Epoch">The sum of the members' step counts. It orders the rings of one node only.</param>
 /// <param name="Digest">
 /// A hash of the old, read and new ring, and of each member's step count. The counts distinguish the ring after an abort from the same ring
-/// before the change, and from the same ring after another member's abort. It is 0 in requests from release 0.7.0.
+/// before the change, and from the same ring after another member's abort. It is 0 only in <see cref="None"/>.
 /// </param>
 public sealed record RingStep(ulong Epoch, ulong Digest)
 {
@@ -73,7 +73,8 @@ public sealed record RingStep(ulong Epoch, ulong Digest)
     /// <summary>Returns where this step, which a peer may have sent, stands in relation to a node's own.</summary>
     public RingRelation RelationTo(RingStep own) => this switch
     {
-        { Digest: 0 } => RelationByEpochTo(own),
+        // A missing link is 0 too, and must not match the digest of a sender without a ring.
+        { Digest: 0 } => RingRelation.Unrelated,
         _ when Digest == own.Digest => RingRelation.Same,
         _ when Precedes(own) => RingRelation.Previous,
         _ when own.Precedes(this) => RingRelation.Next,
@@ -81,15 +82,6 @@ public sealed record RingStep(ulong Epoch, ulong Digest)
     };
 
     private bool Precedes(RingStep later) => later.PreviousDigest == Digest || EndDigest == later.Digest;
-
-    /// <summary>Release 0.7.0 sends only its epoch.</summary>
-    private RingRelation RelationByEpochTo(RingStep own) => (long)(Epoch - own.Epoch) switch
-    {
-        -1 => RingRelation.Previous,
-        0 => RingRelation.Same,
-        1 => RingRelation.Next,
-        _ => RingRelation.Unrelated,
-    };
 
     private static ulong DigestOf(Dictionary<string, ulong> stepCounts, Placement oldRing, Placement readRing, Placement newRing)
     {

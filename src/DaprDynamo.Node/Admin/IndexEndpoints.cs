@@ -44,16 +44,14 @@ internal sealed class IndexEndpoints(RunningNode running)
         {
             IndexChangeResult.Changed => Ok($"Added {Describe(index)}. The nodes build it in the background."),
             IndexChangeResult.Unchanged => Ok($"The cluster already has {Describe(index)}."),
-            IndexChangeResult.TooMany => Conflict($"A cluster can have at most {IndexCatalog.MaxIndexCount} indexes. Remove one first."),
-            _ => new ProblemResult(Problem.NotSupportedYet),
+            _ => Conflict($"A cluster can have at most {IndexCatalog.MaxIndexCount} indexes. Remove one first."),
         });
 
     private Task<IResult> RemoveAsync(string? prefix = null, string? path = null) =>
         ChangeAsync(prefix, path, async index => await running.Node.Indexes.RemoveAsync(index) switch
         {
             IndexChangeResult.Changed => Ok($"Removed {Describe(index)}."),
-            IndexChangeResult.Unchanged => Conflict($"The cluster does not have {Describe(index)}."),
-            _ => new ProblemResult(Problem.NotSupportedYet),
+            _ => Conflict($"The cluster does not have {Describe(index)}."),
         });
 
     private async Task<IResult> ChangeAsync(string? prefix, string? path, Func<IndexDefinition, Task<IResult>> change)

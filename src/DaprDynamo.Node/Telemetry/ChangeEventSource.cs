@@ -7,7 +7,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// <summary>Turns each step in the members' <see cref="MemberRecord.Changes"/> into one event. Not thread-safe.</summary>
 internal sealed class ChangeEventSource
 {
-    // The steps in each member's record when it was last read, and the changes that have vanished from it without an outcome.
+    // The steps in each member's record when it was last read.
     private readonly Dictionary<string, List<MembershipChangeEvent>> _reportedByMember = new(StringComparer.Ordinal);
 
     /// <summary>Returns the events of a member's steps that no earlier call has returned, oldest first.</summary>
@@ -17,13 +17,10 @@ internal sealed class ChangeEventSource
         var reported = _reportedByMember.GetValueOrDefault(member.NodeId, []);
         var steps = member.Changes.SelectMany(change => EventsOf(clusterId, member.NodeId, change)).ToList();
         var vanished = reported.GroupBy(step => step.ChangeId, (_, ofChange) => ofChange.Last())
-            .Where(last => last.Stage < MembershipChangeStage.Unrecorded && !steps.Exists(step => step.ChangeId == last.ChangeId))
-            .ToList();
+            .Where(last => last.Stage < MembershipChangeStage.Unrecorded && !steps.Exists(step => step.ChangeId == last.ChangeId));
 
-        // A record that has passed through release 0.7.0 lacks its changes, although one of them may still be running.
-        var isChanging = member.Changes.IsEmpty && (member.RingChangePhase != ChangePhase.None || member.State == MemberState.New);
-        _reportedByMember[member.NodeId] = isChanging ? vanished : steps;
-        var ended = isChanging ? [] : vanished.Select(last => last with { Stage = OutcomeOf(last, member), At = now });
+        _reportedByMember[member.NodeId] = steps;
+        var ended = vanished.Select(last => last with { Stage = OutcomeOf(last, member), At = now });
         return [.. ended, .. steps.ExceptBy(reported.Select(KeyOf), KeyOf)];
     }
 

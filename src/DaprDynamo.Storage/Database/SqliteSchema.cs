@@ -34,8 +34,8 @@ internal static class SqliteSchema
 
     // The version that the previous release reads. A database keeps it until the cluster's upgrade is final, so this release's changes to
     // the schema belong in FinalizeUpgrade.
-    public const long CurrentVersion = 11;
-    public const long FinalVersion = 12;
+    public const long CurrentVersion = 12;
+    public const long FinalVersion = 13;
 
     // The value of SQLite's application_id header field, "DDyn" in ASCII. It distinguishes this database from those of other programs.
     public const long ApplicationId = 0x4444796E;

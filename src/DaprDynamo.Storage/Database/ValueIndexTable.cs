@@ -31,7 +31,7 @@ internal sealed class ValueIndexTable(StoreConnection connection)
 {
     public const string Name = "value_indexes";
 
-    // The tables are created with the first index, so that a database without one keeps the schema of the previous release.
+    // The tables are created with the first index, so a database without one lacks them.
     private const string CreateSql = $"""
         CREATE TABLE IF NOT EXISTS {Name} (
             id INTEGER NOT NULL PRIMARY KEY, prefix BLOB NOT NULL, state INTEGER NOT NULL, path BLOB NOT NULL, seal INTEGER NOT NULL,

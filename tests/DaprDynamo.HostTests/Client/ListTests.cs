@@ -66,22 +66,6 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Filter_fails_until_the_upgrade_is_final()
-    {
-        var settings = new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "", ["Dynamo:HoldUpgrade"] = "true" };
-        await using var node = await TestNode.StartAsync(settings);
-        using var http = new HttpClient();
-        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = node.Address });
-        await client.CreateAsync("device", new Device("berlin", IsOnline: false));
-
-        var find = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.FindPageAsync<Device>(new(), d => d.IsOnline));
-        var count = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.CountAsync<Device>(new(), d => d.IsOnline));
-
-        Assert.All([find, count], failure => Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType));
-        Assert.Equal(1, await client.CountAsync(new KeyRange()));
-    }
-
-    [Fact]
     public async Task List_retries_a_page_after_a_proxy_error()
     {
         var client = store.Client();

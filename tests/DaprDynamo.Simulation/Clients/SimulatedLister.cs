@@ -40,8 +40,7 @@ internal sealed class SimulatedLister(
     private ReceivedListing NextListing()
     {
         var list = new ReceivedListing(simulator.Now, NextRange());
-        var mayFilter = options!.FilterShare > 0 && cluster.Nodes.Any(static node => node.Engine is { Keys.SupportsFilters: true });
-        return mayFilter && _random.Chance(options.FilterShare)
+        return options!.FilterShare > 0 && _random.Chance(options.FilterShare)
             ? list with { Filter = NextFilter(), IsStrong = _random.Chance(0.2) }
             : list;
     }
@@ -89,7 +88,7 @@ internal sealed class SimulatedLister(
 
         // End the wait for this page after a timeout, because the node may crash before it responds.
         simulator.Schedule(Timeout * 1.5, null, () => Take(null));
-        if (node is { Process: { } process, Engine.NotServingReason: null } && (list.Filter is null || node.Engine.Keys.SupportsFilters))
+        if (node is { Process: { } process, Engine.NotServingReason: null })
         {
             simulator.Schedule(_random.BetweenMs(0.05, 0.5), process, () => _ = ServeAsync(node, list, rest, Respond));
         }

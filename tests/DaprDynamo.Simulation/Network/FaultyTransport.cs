@@ -53,7 +53,6 @@ internal sealed class FaultyTransport(
             return ReplicaMerged.Instance;
         }
 
-        request = bug == InjectedBug.ComparesRingsByEpoch ? WithoutRingDigests(request) : request;
         var response = await transport.SendAsync(target, request, deadline, cancellationToken);
         for (var again = 0; bug == InjectedBug.AsksAboutTombstonesForEver && request is ConfirmTombstones && again < 50; again++)
         {
@@ -94,10 +93,6 @@ internal sealed class FaultyTransport(
 
         return response is PeerFailure ? other.Task : Task.FromResult(response);
     }
-
-    private static PeerRequest WithoutRingDigests(PeerRequest request) => request is RequestBundle bundle
-        ? bundle with { Requests = [.. bundle.Requests.Select(WithoutRingDigests)] }
-        : request with { Ring = new(request.Ring.Epoch, Digest: 0) };
 
     private RecordsPulled EmptyEveryFourthPage(RecordsPulled page)
     {

@@ -37,6 +37,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.AgreesToEveryChange, PrepareChange) => new ChangePrepared(null),
             (InjectedBug.TakesStaleEpochs, _) when request.Ring.Epoch < node.Membership.Current.RingEpoch =>
                 await node.HandleAsync(request with { Ring = node.Membership.Current.RingStep }, deadline, cancellationToken),
+            (InjectedBug.ComparesRingsByEpoch, _) => await node.HandleAsync(RelateByEpoch(request), deadline, cancellationToken),
             (InjectedBug.OverlooksThatItsDiskIsOlder, SyncMembers sync) => await node.HandleAsync(
                 sync with
                 {
@@ -84,6 +85,22 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.LetsGoAtSwitch, _) => await DropPartitionsAndHandleAsync(request, deadline, cancellationToken),
             _ => AlterResponse(request, await node.HandleAsync(request, deadline, cancellationToken)),
         };
+
+    /// <summary>Links the request's ring to this node's if their epochs are equal or adjacent, whatever their digests are.</summary>
+    private PeerRequest RelateByEpoch(PeerRequest request)
+    {
+        var own = node.Membership.Current.RingStep;
+        var ring = (long)(request.Ring.Epoch - own.Epoch) switch
+        {
+            -1 => request.Ring with { EndDigest = own.Digest },
+            0 => own,
+            1 => request.Ring with { PreviousDigest = own.Digest },
+            _ => request.Ring,
+        };
+        return request is RequestBundle bundle
+            ? bundle with { Requests = [.. bundle.Requests.Select(RelateByEpoch)] }
+            : request with { Ring = ring };
+    }
 
     /// <summary>Injects the bugs that let the engine handle a request correctly, and then falsify its response.</summary>
     private PeerResponse AlterResponse(PeerRequest request, PeerResponse response) => (bug, request, response) switch

@@ -57,7 +57,7 @@ internal sealed class SimulatedNode(
     internal ClusterCreation Creation { get; set; }
 
     /// <summary>Whether the node holds the upgrade from its next start on.</summary>
-    internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release8Held;
+    internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release9Held;
 
     /// <summary>The zone that the node is configured with from its next start on.</summary>
     internal string Zone { get; set; } = ZoneChangeGenerator.PickZone(options.Changes, streams.Open($"zone {nodeId}"));

@@ -69,7 +69,7 @@ internal enum InjectedBug
     /// <summary>A node serves requests with a stale ring epoch instead of rejecting them.</summary>
     TakesStaleEpochs,
 
-    /// <summary>Requests name their ring by its epoch only, so a replica takes hidden steps for those of its own ring change.</summary>
+    /// <summary>A replica compares rings by their epochs only, so it takes hidden steps for those of its own ring change.</summary>
     ComparesRingsByEpoch,
 
     /// <summary>

@@ -51,7 +51,7 @@ internal sealed record RunOptions
     public IReadOnlyList<IDiscovery>? SeedLists { get; init; }
 
     /// <summary>The release that the member records of a preformed cluster show when the run starts.</summary>
-    public Feature InitialFeature { get; init; } = Feature.Release8;
+    public Feature InitialFeature { get; init; } = Feature.Release9;
 
     /// <summary>The ring changes that the simulated operator makes.</summary>
     public RingChangeOptions Changes { get; init; } = RingChangeOptions.None;

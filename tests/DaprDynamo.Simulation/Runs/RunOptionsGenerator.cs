@@ -39,7 +39,7 @@ internal static class RunOptionsGenerator
     /// <summary>Keeps some runs on the previous release's messages and stored formats.</summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
         new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
-            ? run with { InitialFeature = Feature.Release8Held }
+            ? run with { InitialFeature = Feature.Release9Held }
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>

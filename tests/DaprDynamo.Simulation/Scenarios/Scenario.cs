@@ -56,7 +56,7 @@ internal sealed class Scenario : IDisposable
     /// <summary>Starts a cluster on a reliable network. The default quorum settings are N = 3, R = 2 and W = 2.</summary>
     internal static Scenario Start(
         StorageNodeOptions engine, int nodes = 5, InjectedBug bug = InjectedBug.None, QuorumSettings? quorum = null,
-        Feature feature = Feature.Release8)
+        Feature feature = Feature.Release9)
     {
         var scenario = new Scenario(OptionsOf(engine, nodes, bug, quorum ?? new QuorumSettings(3, 2, 2)) with { InitialFeature = feature });
         foreach (var node in scenario.Cluster.Nodes)

@@ -175,7 +175,7 @@ public sealed class ConsistentBackupTests : IDisposable
     [Fact]
     public void Cluster_that_can_roll_back_gets_a_position()
     {
-        using var held = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release8Held);
+        using var held = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release9Held);
 
         var round = held.Invoke(
             held.AnyNode(), node => node.Engine!.Backups.RunRoundAsync(new(Prefix, From: null, 1), Deadline.Never, default));

@@ -14,7 +14,7 @@ namespace DaprDynamo.SimulationTests.Cluster;
 /// <summary>Tests whether node "a" may open its data directory, given its saved member records and what "b" runs now.</summary>
 public class ReleaseCheckTests
 {
-    private const Feature Release6 = (Feature)15;
+    private const Feature Release7 = (Feature)18;
 
     private static readonly ClusterSettings Settings = new("test", new PartitionSpace(16), new QuorumSettings(3, 2, 2));
     private static readonly PeerFailure Down = new(PeerFailureKind.Unreachable, "Down.");
@@ -24,30 +24,30 @@ public class ReleaseCheckTests
     /// <param name="announced">The feature in the record that "b" has of itself; null if it is down.</param>
     /// <param name="isUpgraded">Whether "b" runs this release.</param>
     [Theory]
-    [InlineData(Release6, Release6, Release6, false, true)]
+    [InlineData(Release7, Release7, Release7, false, true)]
     [InlineData(Feature.None, Feature.None, Feature.None, false, true)]
-    [InlineData(Feature.Release7, Release6, Release6, false, true)]
-    [InlineData(Release6, Release6, null, false, false)]
-    [InlineData(Release6, Release6, Release6, true, false)]
-    [InlineData(Release6, Release6, Feature.Release7, false, false)]
-    [InlineData(Feature.Release7, Feature.Release7, Feature.Release7, false, false)]
-    [InlineData(Feature.Release8Staged, Release6, Release6, false, false)]
-    [InlineData(Feature.Release7Held, Feature.Release7Held, Feature.Release7Held, false, true)]
-    [InlineData(Feature.Release7Held, Feature.Release7Staged, Feature.Release7Staged, false, true)]
-    [InlineData(Feature.Release7Held, Feature.Release7Held, null, false, false)]
-    [InlineData(Feature.Release7Held, Feature.Release7Held, Feature.Release7Held, true, false)]
-    [InlineData(Feature.Release7Staged, Feature.Release7Staged, Feature.Release7, false, false)]
+    [InlineData(Feature.Release8, Release7, Release7, false, true)]
+    [InlineData(Release7, Release7, null, false, false)]
+    [InlineData(Release7, Release7, Release7, true, false)]
+    [InlineData(Release7, Release7, Feature.Release8, false, false)]
+    [InlineData(Feature.Release8, Feature.Release8, Feature.Release8, false, false)]
+    [InlineData(Feature.Release9Staged, Release7, Release7, false, false)]
+    [InlineData(Feature.Release8Held, Feature.Release8Held, Feature.Release8Held, false, true)]
+    [InlineData(Feature.Release8Held, Feature.Release8Staged, Feature.Release8Staged, false, true)]
+    [InlineData(Feature.Release8Held, Feature.Release8Held, null, false, false)]
+    [InlineData(Feature.Release8Held, Feature.Release8Held, Feature.Release8Held, true, false)]
+    [InlineData(Feature.Release8Staged, Feature.Release8Staged, Feature.Release8, false, false)]
     public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused) =>
         Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, Down));
 
     [Fact]
     public async Task First_start_is_refused_if_a_member_rejects_the_token_or_the_cluster_name() =>
-        Assert.True(await IsRefusedAsync(Release6, Release6, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
+        Assert.True(await IsRefusedAsync(Release7, Release7, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
 
     [Fact]
     public Task First_start_is_refused_with_another_node_ID() => Assert.ThrowsAsync<StoreMismatchException>(
-        () => IsRefusedAsync(Release6, Release6, announced: null, isUpgraded: false, Down, nodeId: "c"));
+        () => IsRefusedAsync(Release7, Release7, announced: null, isUpgraded: false, Down, nodeId: "c"));
 
     private static async Task<bool> IsRefusedAsync(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, PeerFailure failure, string nodeId = "a")

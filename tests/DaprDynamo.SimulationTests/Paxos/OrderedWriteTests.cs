@@ -82,9 +82,9 @@ public class OrderedWriteTests
     }
 
     [Theory]
-    [InlineData(1, Feature.Release8, true)]
-    [InlineData(2, Feature.Release8, false)]
-    [InlineData(0, Feature.Release8Held, true)]
+    [InlineData(1, Feature.Release9, true)]
+    [InlineData(2, Feature.Release9, false)]
+    [InlineData(0, Feature.Release9Held, true)]
     public void Renewal_and_delete_succeed_without_delay_and_are_ordered_if_possible(int downCount, Feature feature, bool isOrdered)
     {
         using var scenario = Scenario.Start(new StorageNodeOptions(), feature: feature);

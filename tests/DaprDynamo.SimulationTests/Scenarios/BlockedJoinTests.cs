@@ -92,7 +92,7 @@ public class BlockedJoinTests
     private static MemberRecord RecordOf(string nodeId, MemberState state) =>
         new(nodeId, new Uri($"http://{nodeId}"), "default", state, Incarnation: 1, Version: 1, Tokens: [])
         {
-            NewestSupportedFeature = Feature.Release8,
+            NewestSupportedFeature = Feature.Release9,
         };
 
     private static SimulatedNode StartImpossibleReplacement(Scenario scenario)

@@ -18,8 +18,8 @@ public class UpgradeTests
     private static readonly TimeSpan LongEnough = TimeSpan.FromSeconds(30);
 
     [Theory]
-    [InlineData(Feature.Release7)]
-    [InlineData(Feature.Release7Held)]
+    [InlineData(Feature.Release8)]
+    [InlineData(Feature.Release8Held)]
     [InlineData(Feature.None)]
     public void Upgrade_becomes_final_only_with_the_last_member(Feature earlier)
     {
@@ -29,17 +29,15 @@ public class UpgradeTests
 
         Assert.Equal(OperationStatus.Written, scenario.Execute(nodes[0], Overwrite).Status);
         Assert.DoesNotContain(nodes, IsMarked);
-        Assert.DoesNotContain(nodes, static node => node.Engine is { Keys.SupportsFilters: true });
 
         nodes[2].Start();
         RunUntilNewFormatsAreUsed(scenario);
-        Assert.All(nodes, static node => Assert.True(node.Engine!.Keys.SupportsFilters));
     }
 
     [Fact]
     public void One_member_holds_the_upgrade_until_it_restarts_without_the_setting()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release7);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release8);
         var nodes = scenario.Cluster.Nodes;
         nodes[1].HoldsUpgrade = true;
         StartAndWait(scenario, [.. nodes]);
@@ -60,7 +58,7 @@ public class UpgradeTests
     [Fact]
     public void Upgraded_member_that_is_down_keeps_the_way_back_open()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release7);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release8);
         var nodes = scenario.Cluster.Nodes;
 
         UpgradeAllWithFirstNodeDown(scenario);
@@ -72,7 +70,7 @@ public class UpgradeTests
     [Fact]
     public void Member_holds_the_upgrade_although_its_disk_is_too_full_to_record_that()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release7);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release8);
         var nodes = scenario.Cluster.Nodes;
         UpgradeAllWithFirstNodeDown(scenario);
         nodes[0].HoldsUpgrade = true;
@@ -87,7 +85,7 @@ public class UpgradeTests
     [Fact]
     public void New_formats_wait_for_a_member_that_cannot_mark_its_store()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release7);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release8);
         var nodes = scenario.Cluster.Nodes;
         StartAndWait(scenario, nodes[0], nodes[1]);
         nodes[0].Disk.IsFull = true;
@@ -136,8 +134,8 @@ public class UpgradeTests
     }
 
     [Theory]
-    [InlineData(Feature.Release7)]
-    [InlineData(Feature.Release7Held)]
+    [InlineData(Feature.Release8)]
+    [InlineData(Feature.Release8Held)]
     public void Member_of_an_incompatible_release_exchanges_no_data_until_it_is_upgraded(Feature announced)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
@@ -191,7 +189,7 @@ public class UpgradeTests
         },
         "all nodes use the new formats");
 
-    private static bool UsesNewFormats(SimulatedNode node) => node.Engine?.Membership.Current.AllMembersSupport(Feature.Release8) == true;
+    private static bool UsesNewFormats(SimulatedNode node) => node.Engine?.Membership.Current.AllMembersSupport(Feature.Release9) == true;
 
     private static bool IsMarked(SimulatedNode node) =>
         node.Disk.DurableStore.ReadMetadataAsync(SimulatedStore.FinalUpgradeMark, CancellationToken.None).AsTask().Result is not null;

@@ -159,7 +159,7 @@ public class ZoneTests
     [Fact]
     public void Zones_are_applied_while_the_upgrade_is_held()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release8Held);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release9Held);
         RestartWithZones(scenario);
 
         scenario.RunUntil(() => scenario.Cluster.IsRingStable && scenario.Cluster.View.PendingZones.CanBeApplied, "all have a zone");

@@ -50,15 +50,15 @@ public class MemberRecordTests
     [Fact]
     public void Feature_level_of_a_member_is_preserved_when_an_older_release_gossips_its_record()
     {
-        var record = Ring["node-02"] with { NewestSupportedFeature = Feature.Release7, OwnersThatMissedTransfer = ["node-04"] };
+        var record = Ring["node-02"] with { NewestSupportedFeature = Feature.Release8, OwnersThatMissedTransfer = ["node-04"] };
         var read = MemberRecordCodec.Decode(MemberRecordCodec.Encode(record));
-        Assert.Equal((Feature.Release7, "node-04"), (read.NewestSupportedFeature, Assert.Single(read.OwnersThatMissedTransfer)));
+        Assert.Equal((Feature.Release8, "node-04"), (read.NewestSupportedFeature, Assert.Single(read.OwnersThatMissedTransfer)));
 
         // Build the member record as an older release decodes it. That release has no field for the supported feature, so the feature is
         // encoded as an extra entry in OwnersThatMissedTransfer, a list that it gossips unchanged. The entry includes the record's version,
         // so it becomes invalid when a downgraded member updates its record.
         var asSeenByOldRelease =
-            record with { NewestSupportedFeature = Feature.None, OwnersThatMissedTransfer = ["node-04", $"/18/{record.Version >> 28}"] };
+            record with { NewestSupportedFeature = Feature.None, OwnersThatMissedTransfer = ["node-04", $"/21/{record.Version >> 28}"] };
         Assert.Equal(MemberRecordCodec.Encode(record), MemberRecordCodec.Encode(asSeenByOldRelease));
         Assert.Equal(
             Feature.None, MemberRecordCodec.Decode(MemberRecordCodec.Encode(asSeenByOldRelease.WithNextVersion())).NewestSupportedFeature);

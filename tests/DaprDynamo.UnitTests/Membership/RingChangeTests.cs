@@ -202,7 +202,7 @@ public class RingChangeTests
         var record = MemberRecords.Of(3)["node-02"];
         var bytes = MemberRecordCodec.Encode(record);
 
-        // Without its changes, the record is whole: release 0.7.0 writes it that way.
+        // Without its changes, the record is whole: releases before 0.8.0 stored it that way.
         var lengthWithoutChanges = MemberRecordCodec.Encode(record with { Changes = [] }).Length;
         foreach (var length in Enumerable.Range(0, bytes.Length).Except([lengthWithoutChanges]))
         {

@@ -78,18 +78,9 @@ public class RingStepTests
         Assert.Equal([StepWith(), StepWith()], [StepWith(newcomer), StepWith(removed)]);
     }
 
-    [Theory]
-    [InlineData(-2, RingRelation.Unrelated)]
-    [InlineData(-1, RingRelation.Previous)]
-    [InlineData(0, RingRelation.Same)]
-    [InlineData(1, RingRelation.Next)]
-    [InlineData(2, RingRelation.Unrelated)]
-    public void Request_of_the_previous_release_is_judged_by_its_epoch(int distance, RingRelation expected)
-    {
-        var own = StepWith();
-
-        Assert.Equal(expected, new RingStep((ulong)((long)own.Epoch + distance), Digest: 0).RelationTo(own));
-    }
+    [Fact]
+    public void Request_without_a_ring_is_related_to_no_step() => Assert.All(
+        [StepWith(), StepWith(PlanLeave("node-02"))], own => Assert.Equal(RingRelation.Unrelated, RingStep.None.RelationTo(own)));
 
     private MemberRecord PlanLeave(string nodeId) => RingPlans.Leave(_members.Space, _members.Replicas, _members.All, _members[nodeId]);
 

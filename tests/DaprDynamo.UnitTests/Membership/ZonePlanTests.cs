@@ -300,12 +300,12 @@ public class ZonePlanTests(ITestOutputHelper output)
     }
 
     private static MemberRecord Newcomer(string nodeId, string zone) =>
-        MemberRecords.NewMemberRecord(nodeId, zone) with { NewestSupportedFeature = Feature.Release8 };
+        MemberRecords.NewMemberRecord(nodeId, zone) with { NewestSupportedFeature = Feature.Release9 };
 
     private static MemberRecords Unzoned(int members, int partitions = 256)
     {
         var ring = MemberRecords.Of(members, partitions);
-        ring.All.ToList().ForEach(record => ring.Put(record with { NewestSupportedFeature = Feature.Release8 }));
+        ring.All.ToList().ForEach(record => ring.Put(record with { NewestSupportedFeature = Feature.Release9 }));
         return ring;
     }
 

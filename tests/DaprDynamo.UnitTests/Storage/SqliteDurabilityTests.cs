@@ -142,16 +142,16 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 13");
+        _folder.Execute("PRAGMA user_version = 14");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 13", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 14", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Store_keeps_the_format_of_the_previous_release_until_the_upgrade_is_final()
     {
         await (await OpenAsync()).DisposeAsync();
-        Assert.Equal(11, ReadFormat());
+        Assert.Equal(12, ReadFormat());
 
         await using (var store = await OpenAsync())
         {
@@ -163,17 +163,18 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.Equal([1], await store.ReadMetadataAsync("item", CancellationToken.None));
         }
 
-        Assert.Equal(12, ReadFormat());
+        Assert.Equal(13, ReadFormat());
 
         // The last byte of user_version in SQLite's file header.
         byte ReadFormat() => File.ReadAllBytes(_folder.DatabasePath)[63];
     }
 
-    /// <summary>While their upgrades are held, releases 0.5.0, 0.6.0 and 0.7.0 keep formats 8, 9 and 10.</summary>
+    /// <summary>While their upgrades are held, releases 0.5.0 to 0.8.0 keep formats 8 to 11.</summary>
     [Theory]
     [InlineData("8")]
     [InlineData("9")]
     [InlineData("10")]
+    [InlineData("11")]
     public async Task Store_of_a_held_upgrade_opens_without_a_migration(string format)
     {
         await using (var store = await OpenAsync())
@@ -189,7 +190,7 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.NotNull(await store.ReadAsync(Key("k"), None));
         }
 
-        Assert.Equal(11, File.ReadAllBytes(_folder.DatabasePath)[63]);
+        Assert.Equal(12, File.ReadAllBytes(_folder.DatabasePath)[63]);
     }
 
     [Fact]

@@ -43,11 +43,6 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             return (null, Problem.NotServing(reason));
         }
 
-        if (request.Filter is not null && !running.Node.Keys.SupportsFilters)
-        {
-            return (null, Problem.NotSupportedYet);
-        }
-
         Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
         var range = request.Range;
         var page = new KeyPageBuilder<ListedKey>(range.Prefix, delimiters, range.After, limit, static listed => listed.Key);

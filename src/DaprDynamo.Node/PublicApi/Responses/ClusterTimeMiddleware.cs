@@ -1,6 +1,5 @@
 using System.Globalization;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 
@@ -40,11 +39,7 @@ internal sealed class ClusterTimeMiddleware(RequestDelegate next, RunningNode ru
             headers[KeyApi.NodeTimeHeader] = running.Node.TimeOfLimitsMs.ToString(CultureInfo.InvariantCulture);
         }
 
-        if (running.Node.Membership.Current.AllMembersSupport(Feature.Release8))
-        {
-            headers[KeyApi.LimitedWritesHeader] = KeyApi.AllWritesLimited;
-        }
-
+        headers[KeyApi.LimitedWritesHeader] = KeyApi.AllWritesLimited;
         return Task.CompletedTask;
     }
 }

@@ -43,17 +43,16 @@ public sealed class ChangeEventSourceTests
         Assert.Equal("node-1", Take(RingPlans.Replace([First], Newcomer("node-2"), "node-1"))[^1].Replaces);
 
     [Fact]
-    public void Change_that_release_7_drops_from_the_record_still_ends()
+    public void Change_that_vanishes_from_the_record_still_ends()
     {
         Take(Joining);
-        var switched = RingPlans.SwitchReadsToNewOwners(Joining) with { Changes = [] };
+        var ready = RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(Joining)) with { Changes = [] };
 
-        Assert.Empty(Take(switched));
-        Assert.Equal([(Join, Unrecorded)], Summarize(Take(RingPlans.FinishRingChange(switched))));
+        Assert.Equal([(Join, Unrecorded)], Summarize(Take(ready)));
     }
 
     [Fact]
-    public void Removal_that_release_7_drops_from_the_record_is_completed()
+    public void Removal_that_vanishes_from_the_record_is_completed()
     {
         var ready = RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(Joining));
         var removing = RingPlans.Remove(Space, 3, [First, ready], ready);
@@ -65,7 +64,7 @@ public sealed class ChangeEventSourceTests
     }
 
     [Fact]
-    public void Changes_only_follow_the_bytes_that_release_7_reads_and_do_not_alter_the_version()
+    public void Changes_follow_the_bytes_that_earlier_releases_stored_and_do_not_alter_the_version()
     {
         var (dated, without) = (Joining.WithChangeTimes(5), Joining with { Changes = [] });
 

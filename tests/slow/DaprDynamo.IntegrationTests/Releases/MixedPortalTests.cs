@@ -23,7 +23,7 @@ public sealed class MixedPortalTests
 
         var trace = await TraceRejectedCreateAsync(NodeClusterOptions.CurrentNodeProgram, portal);
 
-        Assert.Equal(nameof(RequestStatus.ConditionFailed), trace.GetProperty("request").GetProperty("detailedStatus").GetString());
+        Assert.Equal(nameof(RequestStatus.ConditionFailed), trace.GetProperty("request").GetProperty("status").GetString());
     }
 
     [Fact]
@@ -46,10 +46,7 @@ public sealed class MixedPortalTests
         var node = cluster.Nodes[0].Address;
         await CreateAsync(cluster.Http, node);
         string[] arguments = [$"--Portal:Nodes:0={node}"];
-
-        // The kit's startup hook does not load on an older runtime, and a portal with one node never hedges.
-        var withoutHook = new Dictionary<string, string> { ["DOTNET_STARTUP_HOOKS"] = "" };
-        await using var portal = await PortalProcess.StartAsync(cluster.Http, arguments, withoutHook, portalAssembly);
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, arguments, environment: null, portalAssembly);
 
         using var hub = new ClientWebSocket();
         await hub.ConnectAsync(new Uri($"ws://{portal.Address.Authority}{ClusterHubEndpoint.Path}"), CancellationToken.None);

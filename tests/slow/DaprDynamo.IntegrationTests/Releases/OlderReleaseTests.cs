@@ -61,8 +61,7 @@ public sealed class OlderReleaseTests
         node.Start();
         await Poll.UntilAsync(() => !node.IsRunning && node.OutputContains(Advice), () => node.Output(20));
 
-        var message = node.Output(5);
-        Assert.All(Release.All, release => Assert.Contains(release.Commit, message, StringComparison.Ordinal));
+        Assert.Contains("upgrading.md", node.Output(5), StringComparison.Ordinal);
         await node.KillAsync();
     }
 

@@ -50,7 +50,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await Assert.ThrowsAnyAsync<Exception>(nodes[0].WaitUntilReadyAsync);
 
         // The last output can arrive after the exit is noticed.
-        await Poll.UntilAsync(() => nodes[0].OutputContains("has format 12"), () => nodes[0].Output(20));
+        await Poll.UntilAsync(() => nodes[0].OutputContains("has format 13"), () => nodes[0].Output(20));
 
         Task WaitForProgressAsync() => Task.WhenAll(bank.WaitForProgressAsync(), counters.WaitForProgressAsync());
 

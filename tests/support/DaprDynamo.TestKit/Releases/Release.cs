@@ -11,7 +11,7 @@ public sealed record Release(string Version, string Commit)
     public static IReadOnlyList<Release> All { get; } =
     [
         new("0.1.0", "1b46091"), new("0.2.0", "60a1892"), new("0.3.0", "8ed23d1"), new("0.4.0", "d17789a"), new("0.5.0", "00fee04"),
-        new("0.6.0", "2a4df28"), new("0.7.0", "fde38ef"),
+        new("0.6.0", "2a4df28"), new("0.7.0", "fde38ef"), new("0.8.0", "37a5b0a"),
     ];
 
     /// <summary>The only release whose nodes can run in one cluster with current ones.</summary>

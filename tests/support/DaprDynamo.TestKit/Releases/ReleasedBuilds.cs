@@ -73,12 +73,9 @@ public static class ReleasedBuilds
         // A newer SDK may warn about the old code, and the machine may lack the runtime that it targets.
         string[] options = ["-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:RollForward=Major", "--disable-build-servers"];
 
-        // The portal of 0.7.0 brings its own runtime, because its hub refuses every call on .NET 11.
-        string[] runtime = project == "DaprDynamo.Portal" ? ["--self-contained"] : [];
-
         // Start outside the source, whose global.json may ask for an SDK that is not installed.
         await using var publish = ChildProcess.StartInSourceTree(
-            ["publish", Path.Combine(source, "src", project), "--output", output, .. options, .. runtime], work.Path);
+            ["publish", Path.Combine(source, "src", project), "--output", output, .. options], work.Path);
         await WaitForSuccessAsync(publish);
     }
 
