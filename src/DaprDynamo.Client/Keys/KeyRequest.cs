@@ -122,10 +122,6 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         _ => new([Key], OnlyRenews: IsRenewal),
     };
 
-    /// <summary>Whether the request is a transaction, or consists of linearizable writes.</summary>
-    internal bool HasOnlyLinearizableWrites => Batch is null ? IsLinearizableWrite : Batch.Atomic is true || Batch.Operations.All(
-        static each => each is { Get: null } and not { IfMatch: null, IfNoneMatch: null, Overwrite: null, Patch: null });
-
     /// <summary>How much later than that of a single write the limit of an attempt is, because a node works through many keys.</summary>
     internal TimeSpan ExtraLimit => DeletedPrefix is null
         ? TimeSpan.FromMilliseconds(KeyApi.TransactionTimeoutMsPerOperation * (Batch?.Operations.Count ?? 0))
@@ -276,7 +272,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         {
             message.Headers.TryAddWithoutValidation(KeyApi.LimitsHeader, KeyApi.ExtendedLimits);
 
-            // A node of an earlier release would close the connection during the upload, which leaves the outcome unknown.
+            // A server that rejects such a body unread may close the connection during the upload, which leaves the outcome unknown.
             message.Headers.ExpectContinue = true;
         }
 

@@ -177,7 +177,7 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
         var node = attempt.Node;
 
         // Read the cluster time first, so that a pause between the two steps makes the limit earlier, not later.
-        var nowMs = call.Limit is null ? null : EstimateTimeFor(call.Request, node);
+        var nowMs = call.Limit is null ? null : cluster.Clock.EstimateMs(node);
         if (attempt.Cancelled.IsCancellationRequested || call.BeginAttempt() is not { } timeAllowed)
         {
             ticket?.Release();
@@ -233,7 +233,7 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
     /// <summary>Sends the requests whose callers still wait, with the earliest of their limits, and completes their tickets.</summary>
     private async Task ExchangeCombinedAsync(List<Ticket> group, NodeAddress node, CancellationToken timeout)
     {
-        var nowMs = group[0].Call.Limit is null ? null : EstimateTimeFor(group[0].Call.Request, node);
+        var nowMs = group[0].Call.Limit is null ? null : cluster.Clock.EstimateMs(node);
         var timeAllowed = TimeSpan.MaxValue;
         var sent = new List<Ticket>(group.Count);
         foreach (var ticket in group)
@@ -286,10 +286,6 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
     }
 
     private bool HasPassed(long? notAfterMs, NodeAddress node) => notAfterMs is not null && cluster.Clock.EstimateMs(node) >= notAfterMs;
-
-    /// <returns>Null to send the write without a limit, so that it does not fail where it would otherwise succeed.</returns>
-    private long? EstimateTimeFor(KeyRequest write, NodeAddress node) =>
-        cluster.Clock.AreAllWritesLimited || write.HasOnlyLinearizableWrites ? cluster.Clock.EstimateMs(node) : null;
 
     private async Task<HttpResponseMessage> SendMessageAsync(
         KeyRequest request, NodeAddress node, AttemptHeaders headers, CancellationToken cancellationToken)

@@ -21,7 +21,7 @@ internal sealed class PrefixOperations(KeyConnection store)
             (KeyApi.FilterParameter, filter),
             (KeyApi.AllReplicasParameter, readsAllReplicas ? "true" : ""));
         using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        var page = RequireFiltered(response.ReadBody(ApiJson.Context.KeyEntryPageResponse), hasFilter: filter.Length > 0);
+        var page = response.ReadBody(ApiJson.Context.KeyEntryPageResponse);
         return new([.. page.Keys.Select(ToEntry)], page.Next, page.Coverage);
 
         KeyEntry<T> ToEntry(KeyEntryResponse entry)
@@ -31,14 +31,6 @@ internal sealed class PrefixOperations(KeyConnection store)
             return new(entry.Key, [.. values.Zip(expiries, static (value, expiry) => new SiblingValue<T>(value, expiry))]);
         }
     }
-
-    /// <summary>A node of release 0.7.0 ignores a filter, and a caller that deletes what it has found would delete every key.</summary>
-    /// <exception cref="DaprDynamoException">The page is not filtered, although the request has a filter.</exception>
-    internal static KeyPageResponse<TKey> RequireFiltered<TKey>(KeyPageResponse<TKey> page, bool hasFilter) =>
-        !hasFilter || page.Filtered == true ? page : throw CreateNotUpgradedException();
-
-    internal static DaprDynamoException CreateNotUpgradedException() =>
-        new("The node cannot filter or count keys. Upgrade all nodes to release 0.8.0 or later.");
 
     /// <summary>Returns when each value expires. Without a list of expiries, the key's expiry applies to every value.</summary>
     internal static IEnumerable<DateTimeOffset?> ExpiriesOf(KeyEntryResponse entry)

@@ -61,7 +61,7 @@ internal sealed class RangeReader
             using var response = await SendAsync(CreateRequest(next, (KeyApi.CountParameter, "true")), cancellationToken)
                 .ConfigureAwait(false);
             var page = NamesOf(response);
-            count += page.Count ?? throw PrefixOperations.CreateNotUpgradedException();
+            count += page.Count ?? throw new DaprDynamoException("The node's response has no count.");
             next = page.Next;
         }
 
@@ -72,7 +72,7 @@ internal sealed class RangeReader
     internal async Task<KeyPageResponse<KeyEntryResponse>> ReadResponseAsync(CancellationToken cancellationToken)
     {
         using var response = await SendForValuesAsync(_options.After ?? "", PageLimit, cancellationToken).ConfigureAwait(false);
-        return PrefixOperations.RequireFiltered(EntriesOf(response), hasFilter: _options.Filter is not null);
+        return EntriesOf(response);
     }
 
     private Task<KeyResponse> SendForValuesAsync(string after, int limit, CancellationToken cancellationToken) => SendAsync(
@@ -132,7 +132,7 @@ internal sealed class RangeReader
                 (KeyApi.ValuesParameter, withValues ? "true" : ""),
                 (KeyApi.DelimiterParameter, delimiter));
             using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
-            var page = PrefixOperations.RequireFiltered(parse(response), hasFilter: _options.Filter is not null);
+            var page = parse(response);
             foreach (var item in itemsOf(response, page))
             {
                 remaining--;

@@ -20,9 +20,6 @@ internal sealed class ClusterClock(TimeProvider time)
     private readonly Dictionary<NodeAddress, Report> _reports = [];
     private Report? _newestTime;
 
-    /// <summary>Whether the nodes also take a limit on renewals and unconditional writes. They do once their upgrade is final.</summary>
-    internal bool AreAllWritesLimited { get; private set; }
-
     /// <summary>Whether the node must be asked for the time first. False for one that has recently responded without it.</summary>
     internal bool MustAsk(NodeAddress node)
     {
@@ -81,7 +78,6 @@ internal sealed class ClusterClock(TimeProvider time)
             }
 
             _reports[node] = report;
-            AreAllWritesLimited = hasHeader ? response.Headers.NonValidated.Contains(KeyApi.LimitedWritesHeader) : AreAllWritesLimited;
             _newestTime = report.IsClusterTime ? report : _newestTime;
         }
     }

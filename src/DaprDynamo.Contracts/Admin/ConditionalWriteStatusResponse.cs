@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>
@@ -7,10 +5,6 @@ namespace DaprDynamo.Contracts.Admin;
 /// </summary>
 public sealed record ConditionalWriteStatusResponse
 {
-    /// <summary>Always empty. Readers of release 0.7.0 reject a response without it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<string> UnsupportedMembers { get; init; } = [];
-
     /// <summary>Whether the node knows the cluster time. If not, it cannot coordinate requests that involve a TTL.</summary>
     public required bool IsClusterTimeKnown { get; init; }
 

@@ -47,7 +47,7 @@ public sealed record MembersResponse
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasClients { get; init; }
 
-    /// <summary>How the responding node is set up; null for a node of release 0.7.0, which also relays no admin requests.</summary>
+    /// <summary>How the responding node is set up; null in the history of portals before release 0.8.0.</summary>
     public NodeSetupResponse? Setup { get; init; }
 }
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace DaprDynamo.Contracts.PublicApi;
@@ -91,7 +90,7 @@ public record KeyPageResponse<TKey>
     /// <summary>With <c>count=true</c>, the number of keys up to <c>next</c>. <c>keys</c> is then empty.</summary>
     public long? Count { get; init; }
 
-    /// <summary>Present in a page of keys only if the node has honored <c>filter</c>.</summary>
+    /// <summary>True in a page of keys with <c>filter</c>. A client of release 0.8.0 rejects such a page without it.</summary>
     public bool? Filtered { get; init; }
 
     /// <summary>With <c>filter</c>, true if every replica has used an index, and false if any had to scan all values.</summary>
@@ -131,10 +130,6 @@ public sealed record ReplicaCoverageResponse
 
     /// <summary>The IDs of the members that did not respond, or could not serve their data. The page was built without them.</summary>
     public required IReadOnlyList<string> UnreadNodes { get; init; }
-
-    /// <summary>Always empty. Readers of release 0.7.0 reject a response without it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<string> OutdatedNodes { get; init; } = [];
 
     /// <summary>
     /// The number of writes, to any keys, that members held for other replicas (hints) just before the page was read. The page may lack

@@ -32,7 +32,7 @@ public sealed record TelemetryResponse
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? UntracedErrors { get; init; }
 
-    /// <summary>Whether the node reports events of the kind <c>change</c>. Release 0.7.0 does not.</summary>
+    /// <summary>Always true. Without it, a portal of release 0.8.0 lists the members' states beside their changes.</summary>
     public bool ReportsChanges { get; init; }
 
     /// <summary>The events, oldest first.</summary>

@@ -40,7 +40,7 @@ internal static class KeyApiSchemas
         new("KeyRange", typeof(KeyRangeResponse), """{"start":"readings/2030-03","end":"readings/2030-04","reverse":false}"""),
         new("ReplicaCoverage", typeof(ReplicaCoverageResponse),
             """
-            {"clusterId":"5f0c2a9e","unreadNodes":["node-3"],"outdatedNodes":[],"pendingHints":12,"lostRecords":0,
+            {"clusterId":"5f0c2a9e","unreadNodes":["node-3"],"pendingHints":12,"lostRecords":0,
             "hasUnreadPartitions":false}
             """),
         new(ApiSchemas.KeyCount, typeof(PrefixDeleteResponse), """{"message":"Deleted.","count":42,"next":null}"""),

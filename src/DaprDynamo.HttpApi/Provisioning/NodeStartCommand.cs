@@ -7,10 +7,9 @@ namespace DaprDynamo.HttpApi.Provisioning;
 
 /// <summary>The shell command that starts a new member, set up like the existing ones. The portal and the tool both print it.</summary>
 /// <param name="NodeId">The new member's ID.</param>
-/// <param name="Members">The members, which supply the seeds.</param>
+/// <param name="Members">The members, which supply the seeds and the setup.</param>
 /// <param name="Ring">The ring, which supplies the cluster-wide settings.</param>
-/// <param name="Setup">How the members are set up.</param>
-public sealed record NodeStartCommand(string NodeId, MembersResponse Members, RingResponse Ring, NodeSetupResponse Setup)
+public sealed record NodeStartCommand(string NodeId, MembersResponse Members, RingResponse Ring)
 {
     private const int MaxSeeds = 2;
 
@@ -32,6 +31,8 @@ public sealed record NodeStartCommand(string NodeId, MembersResponse Members, Ri
         ? "The paths are relative to DaprDynamo's repository. If the other sidecars have their own configuration and components, use those."
             + (Setup.UsesDaprMtls ? " For mTLS, also set their DAPR_ variables and NAMESPACE." : "")
         : null;
+
+    private NodeSetupResponse Setup => Members.Setup ?? new();
 
     private List<MemberResponse> Seeds =>
     [

@@ -11,8 +11,8 @@ internal static class EventSelection
         TelemetryResponse response, DateTimeOffset historyStart, DateTimeOffset? startingUntil) =>
         response.Events.Where(reported => reported switch
         {
-            RequestEvent => false,
-            MemberEvent => !response.ReportsChanges,
+            // The events of a membership change say more than those of the members' states.
+            RequestEvent or MemberEvent => false,
 
             // A node that starts reports the members' latest changes, however old they are.
             MembershipChangeEvent => reported.At >= historyStart,

@@ -106,7 +106,7 @@ internal sealed class ClusterClients : IAsyncDisposable
         if (NodeNames.AdvertisesOnlyAppId(member.NodeId, address, Nodes))
         {
             throw new ToolException(
-                $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL, or that of an upgraded node, with --address.",
+                $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL with --address.",
                 ExitCodes.BadArguments);
         }
 
@@ -117,7 +117,7 @@ internal sealed class ClusterClients : IAsyncDisposable
     /// Like <see cref="AddressOf"/>, but a member with only a Dapr app ID is called through <see cref="Node"/>. A failure then does not
     /// show whether that member is running.
     /// </summary>
-    /// <exception cref="ToolException">The member needs a relay, but the node that listed it runs release 0.7.0.</exception>
+    /// <exception cref="ToolException">The member has only a Dapr app ID, but the node that listed it does not use Dapr.</exception>
     internal NodeAddress RouteTo(MemberResponse member, MembersResponse members)
     {
         var isNamed = member.IsSelf || _selection.Used.Any(used => used.NodeId == member.NodeId);

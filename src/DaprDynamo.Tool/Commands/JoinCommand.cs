@@ -61,7 +61,7 @@ internal static class JoinCommand
         if (known is null or { State: MemberState.Ready, Health: MemberHealth.Suspect })
         {
             var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, run.Stopping);
-            var start = NodeStartAdvice.Of(node, cluster, members, ring);
+            var start = new NodeStartCommand(node, members, ring);
             if (known is not null)
             {
                 throw new ToolException(

@@ -2,6 +2,7 @@ using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
+using DaprDynamo.HttpApi.Provisioning;
 using DaprDynamo.Tool.Changes;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.CommandLine;
@@ -54,7 +55,7 @@ internal static class RecoverCommand
             });
             var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
             await run.PrintAsync(plan, $"Removed {string.Join(", ", plan.Lost)}. The cluster serves requests again.");
-            await run.Terminal.WriteMessagesAsync(DescribeNextSteps(cluster, plan, ring, members));
+            await run.Terminal.WriteMessagesAsync(DescribeNextSteps(plan, ring, members));
         }
         catch (OperationCanceledException) when (run.Stopping.IsCancellationRequested)
         {
@@ -67,15 +68,14 @@ internal static class RecoverCommand
         }
     }
 
-    private static IEnumerable<string> DescribeNextSteps(
-        ClusterClients cluster, RecoveryPlan plan, RingResponse ring, MembersResponse members)
+    private static IEnumerable<string> DescribeNextSteps(RecoveryPlan plan, RingResponse ring, MembersResponse members)
     {
         var copies = members.Members.Count(MemberMajority.OwnsPartitions);
         if (copies < ring.Replicas)
         {
             yield return $"Each key has only {copies} of {ring.Replicas} copies. Take a backup now. Then add nodes until "
                 + $"'members' shows {ring.Replicas} as Ready. Start each with the cluster's tokens and an empty data directory:";
-            var start = NodeStartAdvice.Of("NEW_ID", cluster, members, ring);
+            var start = new NodeStartCommand("NEW_ID", members, ring);
             yield return start.Build();
             if (start.Advice is { } advice)
             {

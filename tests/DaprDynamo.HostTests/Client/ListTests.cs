@@ -1,8 +1,5 @@
 using System.Net;
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.TestKit.Fakes;
-using DaprDynamo.TestKit.InProcess;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client;
@@ -49,20 +46,6 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
         Assert.Equal(["found/1", "found/3", "found/5"], found.Select(pair => pair.Key));
         Assert.Equal((2, "found/5"), (page.Items.Count, page.Next));
         Assert.Equal((4L, 9L), (await client.CountAsync<Device>(range, d => !d.IsOnline), await client.CountAsync(range)));
-    }
-
-    [Fact]
-    public async Task Node_that_ignores_a_filter_makes_the_call_fail()
-    {
-        var client = store.Client(new InterceptingHandler((request, send) =>
-        {
-            var known = request.RequestUri!.AbsoluteUri.Split('&').Where(static part => part.Split('=')[0] is not ("filter" or "count"));
-            request.RequestUri = new(string.Join('&', known));
-            return send();
-        }));
-
-        await Assert.ThrowsAsync<DaprDynamoException>(() => client.FindPageAsync<Device>(new("none/"), d => d.IsOnline));
-        await Assert.ThrowsAsync<DaprDynamoException>(() => client.CountAsync(new KeyRange("none/")));
     }
 
     [Fact]

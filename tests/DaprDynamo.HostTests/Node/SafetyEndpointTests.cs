@@ -31,7 +31,6 @@ public sealed class SafetyEndpointTests : IAsyncLifetime
     {
         var status = (await _cluster.Http.GetFromJsonAsync<StatsResponse>(UriOf("/admin/stats")))!.ConditionalWrites!;
         Assert.True(status.IsClusterTimeKnown);
-        Assert.Empty(status.UnsupportedMembers);
         Assert.Empty(status.IncompletePartitions);
     }
 

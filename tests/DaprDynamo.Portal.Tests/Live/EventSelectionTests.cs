@@ -20,12 +20,11 @@ public sealed class EventSelectionTests
     }
 
     [Fact]
-    public void States_are_kept_only_from_a_node_that_reports_no_changes()
+    public void States_of_members_are_no_events()
     {
         var response = ResponseOf(new MemberEvent("node-7", MemberState.Left, ChangePhase.None, IsRemoved: false) { At = Start });
 
-        Assert.Single(EventSelection.Of(response, Start, startingUntil: null));
-        Assert.Empty(EventSelection.Of(response with { ReportsChanges = true }, Start, startingUntil: null));
+        Assert.Empty(EventSelection.Of(response, Start, startingUntil: null));
     }
 
     [Fact]

@@ -21,9 +21,6 @@ internal sealed class HeldRequests : HttpMessageHandler
     /// <summary>The status with which the nodes, or a proxy, respond to a request for the time.</summary>
     internal int ProbeStatus { get; set; } = 404;
 
-    /// <summary>Whether the nodes take a limit on every write, which those of the previous release do not.</summary>
-    internal bool IsUpgradeFinal { get; set; } = true;
-
     internal IReadOnlyList<HeldRequest> Received => [.. _received];
 
     internal int ProbeCount => Volatile.Read(ref _probeCount);
@@ -43,7 +40,6 @@ internal sealed class HeldRequests : HttpMessageHandler
         {
             response.Headers.Add(KeyApi.ClusterTimeHeader, ClusterTime);
             response.Headers.Add(KeyApi.NodeTimeHeader, NodeTime is null ? [] : [NodeTime]);
-            response.Headers.Add(KeyApi.LimitedWritesHeader, IsUpgradeFinal ? [KeyApi.AllWritesLimited] : []);
         }
 
         return response;

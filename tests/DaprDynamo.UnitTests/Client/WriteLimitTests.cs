@@ -97,15 +97,11 @@ public sealed class WriteLimitTests : IDisposable
         Assert.Equal((1_002_400, 1), (await LimitOfAsync(_client.DeleteAsync("key")), _nodes.ProbeCount));
     }
 
-    [Theory]
-    [InlineData(true, 1_002_400L)]
-    [InlineData(false, null)]
-    public async Task Deletes_and_renewals_have_a_limit_once_the_upgrade_is_final(bool isFinal, long? expected)
+    [Fact]
+    public async Task Deletes_and_renewals_have_a_limit_like_other_writes()
     {
-        _nodes.IsUpgradeFinal = isFinal;
-
-        Assert.Equal(expected, await LimitOfAsync(_client.DeleteAsync("key")));
-        Assert.Equal(expected, await LimitOfAsync(_client.RenewAsync<int>("key", TimeSpan.FromHours(1))));
+        Assert.Equal(1_002_400, await LimitOfAsync(_client.DeleteAsync("key")));
+        Assert.Equal(1_002_400, await LimitOfAsync(_client.RenewAsync<int>("key", TimeSpan.FromHours(1))));
         Assert.Equal(1_002_400, await LimitOfAsync(WriteAsync()));
     }
 

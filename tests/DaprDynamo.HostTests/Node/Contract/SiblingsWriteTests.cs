@@ -91,7 +91,7 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
         var degraded = await nodes.Degraded.CallAsync(line);
 
         Assert.Equal(
-            $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"lostRecords":0,"""
+            $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"pendingHints":0,"lostRecords":0,"""
                 + "\"transactionsBefore\":0,\"transactionsAfter\":0,\"hasUnreadPartitions\":false,\"isNodeBusy\":false}",
             healthy.Json["coverage"]!.ToJsonString());
         Assert.Equal("""["node-2"]""", degraded.Json["coverage"]!["unreadNodes"]!.ToJsonString());

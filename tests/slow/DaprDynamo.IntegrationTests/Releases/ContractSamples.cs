@@ -1,5 +1,4 @@
 using System.Collections;
-using System.ComponentModel;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
@@ -69,8 +68,7 @@ internal static class ContractSamples
     {
         var constructor = type.GetConstructors().Single();
         var record = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Create(parameter.ParameterType, variant))]);
-        var settable = type.GetProperties().Where(property => property.CanWrite && !property.IsDefined(typeof(EditorBrowsableAttribute)));
-        foreach (var property in settable)
+        foreach (var property in type.GetProperties().Where(property => property.CanWrite))
         {
             if (!property.PropertyType.GenericTypeArguments.Contains(type))
             {

@@ -18,7 +18,6 @@ public static class ClusterTimeProbe
         var response = ScriptedNodes.Problem((int)HttpStatusCode.NotFound, ProblemTypes.NotFound);
         var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         response.Headers.Add(KeyApi.ClusterTimeHeader, nowMs.ToString(CultureInfo.InvariantCulture));
-        response.Headers.Add(KeyApi.LimitedWritesHeader, KeyApi.AllWritesLimited);
         return response;
     }
 }

@@ -1,6 +1,4 @@
-using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Provisioning;
-using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
@@ -11,20 +9,14 @@ namespace DaprDynamo.Portal.Components.Pages.Cluster;
 public sealed record StartCommand(string Text, string? Advice)
 {
     /// <returns>Null until the portal has read the members and the ring.</returns>
-    internal static StartCommand? Of(RingChange change, ClusterSnapshot cluster, PortalOptions options)
+    internal static StartCommand? Of(RingChange change, ClusterSnapshot cluster)
     {
         if (cluster is not { Members: { } members, Ring: { } ring })
         {
             return null;
         }
 
-        // A node of release 0.7.0 does not state its setup, but the portal's settings must match it.
-        var setup = members.Setup ?? new NodeSetupResponse
-        {
-            UsesDapr = options.Transport == TransportKind.Dapr,
-            AllowsAnonymous = options.ClusterToken.Length == 0 || options.ApiToken.Length == 0,
-        };
-        var command = new NodeStartCommand(change.ChangingNodeId, members, ring, setup)
+        var command = new NodeStartCommand(change.ChangingNodeId, members, ring)
         {
             Zone = change.Zone,
             Replaces = change.Kind == RingChangeKind.Replace ? change.NodeId : null,

@@ -10,7 +10,7 @@ namespace DaprDynamo.Portal.Components.Pages.Events;
 /// <summary>Shows each membership change as one timeline event, with the kind and the outcome that the nodes have recorded.</summary>
 internal static class MembershipTimeline
 {
-    // How long gossip may take to bring the last step of a change to a node that reports only states.
+    // How long gossip may have taken to bring the last step of a change to a node that reported only states.
     private static readonly TimeSpan MaxReportDelay = TimeSpan.FromMinutes(1);
 
     /// <param name="oldestFirst">The raw events of all kinds. Any step of a change may be missing or repeated.</param>
@@ -34,7 +34,7 @@ internal static class MembershipTimeline
         return changes.Concat(states);
     }
 
-    /// <summary>During an upgrade, nodes of release 0.7.0 also report the states of a change that others have recorded.</summary>
+    /// <summary>A history from the upgrade to 0.8.0 can hold both the states and the recorded steps of one change.</summary>
     private static bool Explains(MembershipChangeEvent step, MemberEvent report) =>
         report.At >= step.StartedAt && report.At <= step.At + MaxReportDelay;
 
@@ -101,7 +101,7 @@ internal static class MembershipTimeline
         };
     }
 
-    /// <summary>Release 0.7.0 and its portals recorded only states, which do not say what happened. So this only lists them.</summary>
+    /// <summary>Portals before 0.8.0 stored only states, which do not say what happened. So this only lists them.</summary>
     private static TimelineEvent DescribeStates(long id, List<MemberEvent> reports)
     {
         var states = reports.Where((report, i) => i == 0 || EventMessage.Of(report) != EventMessage.Of(reports[i - 1])).ToList();

@@ -2,11 +2,9 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Provisioning;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal.Components.Pages.Cluster;
-using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
-using TransportKind = DaprDynamo.Portal.Configuration.TransportKind;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 
@@ -34,7 +32,7 @@ public sealed class StartCommandTests
     {
         var cluster = DefaultCluster().With("node-2", member => member with { Zone = "b" });
 
-        var command = StartCommand.Of(new RingChange(RingChangeKind.Replace, "node-2", ReplacementId: "node-4"), cluster, new())!.Text;
+        var command = StartCommand.Of(new RingChange(RingChangeKind.Replace, "node-2", ReplacementId: "node-4"), cluster)!.Text;
 
         AssertHas("--Dynamo:NodeId=node-4 --Dynamo:Seeds:0=node-1=http://node-1 --Dynamo:Seeds:1=node-3=http://node-3 ", command);
         AssertHas("--Dynamo:Zone=b --Dynamo:Replaces=node-2", command);
@@ -58,20 +56,6 @@ public sealed class StartCommandTests
             $" -- daprdynamo node --urls http://127.0.0.1:5084 --Dynamo:Transport=Dapr {discovery}", command, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false, "config.mdns.yaml")]
-    [InlineData(true, "config.consul.yaml")]
-    public void Portal_takes_the_setup_from_the_node_or_else_from_its_own_settings(bool isStated, string file)
-    {
-        var cluster = DefaultCluster();
-        var members = cluster.Members! with { Setup = isStated ? new() { UsesDapr = true, UsesConsul = true } : null };
-        var options = new PortalOptions { Transport = TransportKind.Dapr };
-
-        var command = StartCommand.Of(new RingChange(RingChangeKind.Join, "node-4"), cluster with { Members = members }, options);
-
-        AssertHas($" --config dapr/{file} ", command!.Text);
-    }
-
     [Fact]
     public void Command_includes_non_default_cluster_settings()
     {
@@ -85,12 +69,12 @@ public sealed class StartCommandTests
     [Fact]
     public void Command_quotes_user_input_for_the_shell() => AssertHas(
         @"'--Dynamo:Zone=it'\''s $(here)'",
-        StartCommand.Of(new RingChange(RingChangeKind.Join, "node-4", "it's $(here)"), DefaultCluster(), new())!.Text);
+        StartCommand.Of(new RingChange(RingChangeKind.Join, "node-4", "it's $(here)"), DefaultCluster())!.Text);
 
     private static void AssertHas(string expected, string command) => Assert.Contains(expected, command, StringComparison.Ordinal);
 
     private static NodeStartCommand Describe(ClusterSnapshot cluster, NodeSetupResponse? setup = null) =>
-        new("node-4", cluster.Members!, cluster.Ring!, setup ?? new());
+        new("node-4", cluster.Members! with { Setup = setup }, cluster.Ring!);
 
     /// <summary>Builds a three-node cluster with the default node settings.</summary>
     private static ClusterSnapshot DefaultCluster()

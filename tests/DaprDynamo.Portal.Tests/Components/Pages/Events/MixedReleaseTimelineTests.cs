@@ -7,7 +7,7 @@ using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Events;
 
-/// <summary>Tests the timeline while nodes of release 0.7.0 report member states.</summary>
+/// <summary>Tests the timeline of a history in which an earlier release has stored member states.</summary>
 public sealed class MixedReleaseTimelineTests
 {
     private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
