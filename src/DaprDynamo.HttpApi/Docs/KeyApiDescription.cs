@@ -1,6 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
-using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.HttpApi.Docs;
 
@@ -126,13 +125,7 @@ public static class KeyApiDescription
                 the header `X-Dynamo-Renewal-Skipped`.
                 """,
             CanExtendTtl = true,
-
-            // Sort If-Match last, as in the OpenAPI documents of earlier releases. Generated clients take positional arguments, so the
-            // order must not change.
-            Parameters =
-            [
-                .. OptionParameters.Of(KeyEndpoint.Get).OrderBy(IsTimeLimit).ThenBy(static each => each.Name == HeaderNames.IfMatch),
-            ],
+            Parameters = [.. OptionParameters.Of(KeyEndpoint.Get)],
             Responses =
             [
                 new(200, "The key's values and their clock. A key can have several values after concurrent writes", ApiSchemas.Values,

@@ -10,11 +10,9 @@ namespace DaprDynamo.HttpApi.Requests;
 /// <summary>Logs one event per request. It contains the route pattern instead of the path, because the path contains the key.</summary>
 internal sealed class RequestLog(Serilog.ILogger hostLogger)
 {
-    // Earlier releases logged these events through Serilog's middleware. Operators' queries and level overrides refer to its name.
-    private const string SourceContext = "Serilog.AspNetCore.RequestLoggingMiddleware";
     private const string Template = "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms";
 
-    private readonly Serilog.ILogger _logger = hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, SourceContext);
+    private readonly Serilog.ILogger _logger = hostLogger.ForContext<RequestLog>();
 
     /// <summary>Logs a request that has ended.</summary>
     /// <param name="duration">How long it took.</param>

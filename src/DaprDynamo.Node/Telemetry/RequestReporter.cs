@@ -26,16 +26,14 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
     public RequestReporter(
         RequestStatistics statistics, ClientUsage clients, HotSpots hotSpots, HttpRequestRecorder events, TimeProvider time,
-        ILoggerFactory loggers)
+        ILogger<RequestReporter> logger)
     {
         _statistics = statistics;
         _clients = clients;
         _hotSpots = hotSpots;
         _events = events;
-
-        // Operators' queries and level overrides refer to these categories of earlier releases.
-        _logger = loggers.CreateLogger("DaprDynamo.Node.PublicApi.KeyEndpoints");
-        _alerts = new(time, loggers.CreateLogger("DaprDynamo.Node.Telemetry.RejectedRequestRecorder"));
+        _logger = logger;
+        _alerts = new(time, logger);
         _overloadEndTimer = time.CreateTimer(
             _ => _alerts.Resolve(OverloadAlertKey), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

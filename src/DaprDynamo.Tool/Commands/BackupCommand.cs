@@ -26,15 +26,12 @@ internal static class BackupCommand
         var prefix = TransferArguments.CreatePrefixOption("Back up only the keys with this prefix.");
         var allowDegraded = new Option<bool>("--allow-degraded")
         {
-            Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
+            Description = "Back up what can be read despite lost records, or nodes that are down. The file is marked as degraded.",
         };
         var allowInconsistent = new Option<bool>("--allow-inconsistent")
         {
             Description = "If the state of one moment cannot be had, save a backup that may hold part of a transaction. It is marked.",
         };
-
-        // Every backup is consistent, but scripts that follow the manual of 0.7.0 say so.
-        var consistent = new Option<bool>("--consistent") { Hidden = true };
         var keep = new Option<int?>("--keep")
         {
             Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
@@ -49,10 +46,9 @@ internal static class BackupCommand
         var s3 = new S3Arguments();
         var command = new Command("backup", "Writes the keys of one moment to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, consistent, allowDegraded, allowInconsistent, keep, follow.Follow, follow.Interval, follow.FullEvery,
+            file, prefix, allowDegraded, allowInconsistent, keep, follow.Follow, follow.Interval, follow.FullEvery,
             forgetFollower, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
         };
-        command.RejectTogether(consistent, allowInconsistent, "Use either --consistent, which is the default, or --allow-inconsistent.");
         command.RejectIf(
             result => result.WasSpecified(forgetFollower) && (result.WasSpecified(follow.Follow) || result.WasSpecified(prefix)),
             "--forget-follower needs a single backup of all keys. Remove --follow and --prefix.");

@@ -32,20 +32,17 @@ internal static class ExportCommand
         {
             Description = "For CSV that a program reads: omit the apostrophes that keep a spreadsheet from changing text such as 00123.",
         };
-
-        // CSV is for spreadsheets by default, but scripts that follow the manual of 0.7.0 say so.
-        var spreadsheet = new Option<bool>("--spreadsheet") { Hidden = true };
         var decode = KeyArguments.CreateDecodeOption("The file cannot be imported.");
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the file if it exists, once the export has finished." };
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, filter, format, plain, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
+            file, prefix, filter, format, plain, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
-            var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(plain), run.ValueOf(spreadsheet));
+            var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(plain));
             var chosenColumns = run.ValueOf(columns) ?? [];
             var decodes = run.ValueOf(decode);
             if (decodes && chosenFormat.IsTable())
@@ -89,15 +86,11 @@ internal static class ExportCommand
         });
     }
 
-    private static DataFormat ChooseFormat(DataFormat? named, bool isPlain, bool isForSpreadsheet) => named switch
+    private static DataFormat ChooseFormat(DataFormat? named, bool isPlain) => named switch
     {
-        _ when isPlain && isForSpreadsheet =>
-            throw new ToolException("--plain and --spreadsheet cannot be combined.", ExitCodes.BadArguments),
-        not DataFormat.Csv when !isPlain && !isForSpreadsheet => named ?? DataFormat.JsonLines,
+        not DataFormat.Csv when !isPlain => named ?? DataFormat.JsonLines,
         null or DataFormat.Csv => isPlain ? DataFormat.Csv : DataFormat.Spreadsheet,
-        _ => throw new ToolException(
-            $"{(isPlain ? "--plain" : "--spreadsheet")} applies only to CSV. Name a .csv file, or use --format csv.",
-            ExitCodes.BadArguments),
+        _ => throw new ToolException("--plain applies only to CSV. Name a .csv file, or use --format csv.", ExitCodes.BadArguments),
     };
 
     /// <summary>Returns the format of a file name. An unknown extension is an error, because people.xlsx must not get JSON.</summary>

@@ -33,7 +33,6 @@ public sealed class DefaultBackupTests(ScopedCluster cluster) : IClassFixture<Sc
     [Theory]
     [InlineData("--json", false)]
     [InlineData("--json", true)]
-    [InlineData("--consistent", false)]
     [InlineData("--allow-degraded", false)]
     public async Task Backup_without_a_moment_saves_nothing_and_names_the_option(string option, bool isThroughPortal)
     {

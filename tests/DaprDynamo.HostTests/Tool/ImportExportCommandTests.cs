@@ -131,7 +131,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [Theory]
     [InlineData("name", "")]
     [InlineData("name", "--plain")]
-    [InlineData("value,name", "--spreadsheet")]
+    [InlineData("value,name", "")]
     public async Task Export_of_some_columns_does_not_replace_values(string column, string option)
     {
         const string Value = """{"name":"Ann","value":"7","phone":"555"}""";
@@ -164,9 +164,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [Theory]
     [InlineData("names no format", "export", "people.xlsx")]
     [InlineData("--columns applies only to CSV", "export", "people.json", "--columns", "name")]
-    [InlineData("--spreadsheet applies only to CSV", "export", "people.json", "--spreadsheet")]
     [InlineData("--plain applies only to CSV", "export", "people.json", "--plain")]
-    [InlineData("cannot be combined", "export", "people.csv", "--plain", "--spreadsheet")]
     [InlineData("use --format json", "export", "--json")]
     [InlineData("use --format json", "export", "/dev/stdout", "--json")]
     [InlineData("--overwrite applies only to a file", "export", "--overwrite")]

@@ -153,7 +153,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     /// Operation IDs and parameter order must not change, because generated clients use them as method names and argument order.
     /// </summary>
     [Theory]
-    [InlineData("getKey", "key quorum encoding consistency ttl wait If-None-Match If-Match X-Dynamo-Not-After")]
+    [InlineData("getKey", "key quorum encoding consistency ttl wait If-Match If-None-Match X-Dynamo-Not-After")]
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]

@@ -144,11 +144,11 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public async Task Request_is_logged_with_the_category_and_properties_of_earlier_releases()
+    public async Task Request_is_logged_with_its_route_status_and_trace_ID()
     {
         var seq = await RunAsync(node => SendAsync(node, "GET /v1/a?quorum=x"));
 
-        var logged = Assert.Single(seq.EventsOf("Serilog.AspNetCore.RequestLoggingMiddleware"));
+        var logged = Assert.Single(seq.EventsOf("DaprDynamo.HttpApi.Requests.RequestLog"));
         Assert.Equal($"GET /v1/{{key}} 400 {TraceId}", TextOf(logged, "RequestMethod", "Route", "StatusCode", "@tr"));
     }
 

@@ -11,7 +11,6 @@ internal static partial class CommandSpecs
         ForKeys(new()
         {
             ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
-            ["--consistent"] = Flag(t => t.SentQuery("pause=true")),
             ["--allow-degraded"] = FaultFlag,
             ["--allow-inconsistent"] = FaultFlag,
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
@@ -37,7 +36,6 @@ internal static partial class CommandSpecs
             Omits = ["--follow"],
         })
     {
-        Exclusive = [["--consistent", "--allow-inconsistent"]],
         NeedServer =
         [
             "--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key",

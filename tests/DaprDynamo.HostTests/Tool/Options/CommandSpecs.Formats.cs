@@ -10,7 +10,6 @@ internal static partial class CommandSpecs
         {
             ["--prefix"] = new(t => t.Has("--columns") ? $"{t.Prefix}none" : t.Prefix, t => t.Prints(t.Prefix)),
             ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).Contains("key,", StringComparison.Ordinal)),
-            ["--spreadsheet"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("'key,", StringComparison.Ordinal)),
             ["--plain"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("key,", StringComparison.Ordinal)),
             ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "'key,name\r\n"),
             ["--decode"] = Flag(t => File.ReadAllText(ExportFileOf(t)).Contains("decodedValue", StringComparison.Ordinal)),
@@ -27,7 +26,7 @@ internal static partial class CommandSpecs
         Combinations =
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
-            ["--format", "--columns", "--overwrite"], ["--format", "--spreadsheet"], ["--address", "--port"],
+            ["--format", "--columns", "--overwrite"], ["--address", "--port"],
             ["--format", "--plain", "--filter"], ["--decode"], ["--decode", "--format"],
         ],
         Exclusive = [["--decode", "--format"]],
