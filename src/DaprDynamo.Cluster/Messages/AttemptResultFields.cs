@@ -5,7 +5,8 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>
 /// The wire format of a forwarded operation's result; see <see cref="FieldCodec"/>. It has one layout for all kinds of result, and sends an
-/// executed step as <see cref="OperationStatus.Found"/>, and a queued one as <see cref="OperationStatus.Overloaded"/>.
+/// executed step as <see cref="OperationStatus.Found"/>, a queued one as <see cref="OperationStatus.Overloaded"/>, and a late write as
+/// <see cref="OperationStatus.NotServing"/>.
 /// </summary>
 internal static class AttemptResultFields
 {
@@ -16,6 +17,7 @@ internal static class AttemptResultFields
         {
             OperationStatus.StepExecuted => OperationStatus.Found,
             OperationStatus.StillQueued => OperationStatus.Overloaded,
+            OperationStatus.TooLate => OperationStatus.NotServing,
             var other => other,
         });
         var coordinator = f.Text(2, m?.Coordinator);
@@ -29,7 +31,7 @@ internal static class AttemptResultFields
         var isClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown);
         var sizeBytesToReserve = f.Number(11, (attempt as NeedsMemory)?.RecordSizeBytes);
         var step = f.LengthDelimitedField(12, m?.Step, EncodedReply.Fields);
-        var isTooLate = f.Flag(13, m?.IsTooLate);
+        var isTooLate = f.Flag(13, m?.Status == OperationStatus.TooLate);
         var isQueued = f.Flag(14, m?.Status == OperationStatus.StillQueued);
         var patch = f.LengthDelimitedField(15, m?.Patch, PatchFields.Outcome);
         var unpatchedExpiresAtMs = f.Number(16, m?.UnpatchedExpiresAtMs);
@@ -42,6 +44,7 @@ internal static class AttemptResultFields
 
         status = step is null ? status : OperationStatus.StepExecuted;
         status = isQueued ? OperationStatus.StillQueued : status;
+        status = isTooLate ? OperationStatus.TooLate : status;
         var effect = OperationResult.EffectOf(status) == OperationEffect.Applied ? OperationEffect.Applied : OperationEffect.Unknown;
         return new OperationResult(status, coordinator, hadNoEffect ? OperationEffect.None : effect)
         {
@@ -54,7 +57,6 @@ internal static class AttemptResultFields
             RetryKind = retry,
             IsClusterTimeUnknown = isClusterTimeUnknown,
             Step = step,
-            IsTooLate = isTooLate,
             Patch = patch,
             UnpatchedExpiresAtMs = unpatchedExpiresAtMs,
             LacksVoters = lacksVoters,

@@ -44,7 +44,7 @@ public enum OperationStatus
 
     /// <summary>
     /// The node belongs to no cluster, has not learned yet what changed while it was down, or lacks the cluster time (see
-    /// <see cref="OperationResult.IsClusterTimeUnknown"/>), or the write <see cref="OperationResult.IsTooLate"/>. Nothing was changed.
+    /// <see cref="OperationResult.IsClusterTimeUnknown"/>). Nothing was changed.
     /// </summary>
     NotServing = 12,
 
@@ -68,6 +68,9 @@ public enum OperationStatus
     /// blocked for longer than <see cref="KeyOperation.MaxBlockedMs"/>, or its batch's previous write to the key has no definite result.
     /// </summary>
     StillQueued = 17,
+
+    /// <summary>The write's <see cref="KeyOperation.NotAfterMs"/> has passed. Nothing was changed.</summary>
+    TooLate = 18,
 }
 
 /// <summary>The result of an operation.</summary>
@@ -117,12 +120,6 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// </summary>
     public bool IsClusterTimeUnknown { get; init; }
 
-    /// <summary>
-    /// Whether the status is <see cref="OperationStatus.NotServing"/> because <see cref="KeyOperation.NotAfterMs"/> has passed. It is not
-    /// a status of its own, because portals of earlier releases must understand every status.
-    /// </summary>
-    public bool IsTooLate { get; init; }
-
     /// <summary>Whether the proposer had no majority, because too many replicas are still copying the key's partition.</summary>
     internal bool LacksVoters { get; init; }
 
@@ -149,7 +146,7 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
 
     /// <summary>Whether the result is a server error that unresponsive replicas can cause, or make worse.</summary>
     internal bool MayBeDueToReplicas => Status is OperationStatus.QuorumNotReached or OperationStatus.Overloaded
-        or OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.NotServing;
+        or OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.NotServing or OperationStatus.TooLate;
 
     /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }
@@ -173,9 +170,6 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
 
     internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
         new(status, coordinator, OperationEffect.None);
-
-    internal static OperationResult TooLate(string coordinator) =>
-        new(OperationStatus.NotServing, coordinator, OperationEffect.None) { IsTooLate = true };
 
     /// <summary>
     /// Combines this result with another attempt of the same operation. If that one may take effect, a failure of this one must not promise

@@ -256,7 +256,8 @@ internal sealed class OperationRouter(
         }
 
         // The coordinator checks the limit again. Rejecting the write here saves forwarding it.
-        if (!operation.Operation.IsRead && LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } late)
+        if (!operation.Operation.IsRead
+            && LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { Status: OperationStatus.TooLate } late)
         {
             return Task.FromResult<AttemptResult>(late);
         }

@@ -22,7 +22,9 @@ internal static class LateWrites
         }
 
         // Without the cluster time, this node's clock may be wrong, so the next replica takes over.
-        return now.IsKnown ? OperationResult.TooLate(node.SelfId) : OperationResult.ClusterTimeUnknown(node.SelfId);
+        return now.IsKnown
+            ? OperationResult.NotExecuted(OperationStatus.TooLate, node.SelfId)
+            : OperationResult.ClusterTimeUnknown(node.SelfId);
     }
 
     /// <summary>Returns the time by which limits are judged. After a suspend, only the wall clock shows the time that has passed.</summary>

@@ -136,7 +136,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         for (var isFirstRound = _intents.Count == 0; unlocked.Count > 0; isFirstRound = false)
         {
             // A late attempt cannot be decided, and would only compete with its client's retry for the locks.
-            if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { IsTooLate: true } late)
+            if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { Status: OperationStatus.TooLate } late)
             {
                 return late;
             }

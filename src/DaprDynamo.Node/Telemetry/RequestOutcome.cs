@@ -15,9 +15,12 @@ internal readonly record struct RequestOutcome(RequestStatus Status)
     /// <summary>Whether the node could not accept the operation.</summary>
     internal bool IsTurnedAway => Status is RequestStatus.Overloaded or RequestStatus.NotServing or RequestStatus.NotSupportedYet;
 
-    internal static RequestOutcome Of(OperationStatus status) => status == OperationStatus.StillQueued
-        ? new(RequestStatus.LeftOut)
-        : new(ContractEnumMap<OperationStatus, RequestStatus>.Of(status, RequestStatus.Unknown));
+    internal static RequestOutcome Of(OperationStatus status) => new(status switch
+    {
+        OperationStatus.StillQueued => RequestStatus.LeftOut,
+        OperationStatus.TooLate => RequestStatus.NotServing,
+        _ => ContractEnumMap<OperationStatus, RequestStatus>.Of(status, RequestStatus.Unknown),
+    });
 
     internal static RequestOutcome Of(OperationTrace trace) => trace.Result is { } result
         ? Of(result.Status)

@@ -101,7 +101,7 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
     {
         OperationStatus.AlreadyExists or OperationStatus.NotFound or OperationStatus.ConditionFailed => true,
         OperationStatus.Overloaded or OperationStatus.TooManySiblings => true,
-        OperationStatus.NotServing or OperationStatus.NotSupportedYet when Operation.IsLinearizable => true,
+        OperationStatus.NotServing or OperationStatus.NotSupportedYet or OperationStatus.TooLate when Operation.IsLinearizable => true,
         _ => result.IsClusterTimeUnknown || (Operation.IsLinearizable && result.Effect == OperationEffect.None),
     };
 

@@ -31,7 +31,7 @@ public sealed class LateWriteTests
 
         var result = scenario.Transact(coordinator, transaction).Outcome;
 
-        Assert.Equal((OperationStatus.NotServing, true, OperationEffect.None), (result.Status, result.IsTooLate, result.Effect));
+        Assert.Equal((OperationStatus.TooLate, OperationEffect.None), (result.Status, result.Effect));
         Assert.Equal(["old", "old"], scenario.ReadAll(keys[..2]));
     }
 
@@ -53,7 +53,7 @@ public sealed class LateWriteTests
 
         var result = scenario.Execute(router, late with { NotAfterMs = router.Engine.ClusterTimeMs!.Value + 100 });
 
-        Assert.Equal((true, OperationEffect.None), (result.IsTooLate, result.Effect));
+        Assert.Equal((OperationStatus.TooLate, OperationEffect.None), (result.Status, result.Effect));
         Assert.Equal(before.ExpiresAtMs, scenario.Execute(router, new ReadKey(keys[0], Quorum: 3)).Versions.Siblings.Single().ExpiresAtMs);
     }
 
@@ -69,7 +69,7 @@ public sealed class LateWriteTests
         // The limit passes on the way.
         var result = scenario.Execute(router, create with { NotAfterMs = router.Engine!.ClusterTimeMs!.Value + 1 });
 
-        Assert.Equal((true, 1), (result.IsTooLate, forwardCount));
+        Assert.Equal((OperationStatus.TooLate, 1), (result.Status, forwardCount));
         Assert.Equal(OperationStatus.NotFound, scenario.Get(router, quorum: 3).Status);
     }
 
@@ -89,7 +89,7 @@ public sealed class LateWriteTests
         // The limit passes while the proposer reads.
         var result = scenario.Execute(proposer, late with { NotAfterMs = proposer.Engine.ClusterTimeMs!.Value + 1 });
 
-        Assert.Equal((true, OperationEffect.None), (result.IsTooLate, result.Effect));
+        Assert.Equal((OperationStatus.TooLate, OperationEffect.None), (result.Status, result.Effect));
         Assert.Equal(expiresAtMs, scenario.Get(proposer, quorum: 3).Versions.Siblings.Single().ExpiresAtMs);
     }
 
@@ -120,7 +120,7 @@ public sealed class LateWriteTests
 
         var result = scenario.Transact(scenario.Cluster.Nodes[0], transaction).Outcome;
 
-        Assert.Equal((true, 0), (result.IsTooLate, acceptCount));
+        Assert.Equal((OperationStatus.TooLate, 0), (result.Status, acceptCount));
     }
 
     [Theory]

@@ -59,7 +59,7 @@ public class BatchOrderTests
         var results = Execute(scenario, at, [Overwrite(keys[0], "[1]"), late, Overwrite(keys[0], "[3]"), Overwrite(keys[1], "[4]")]);
 
         Assert.Equal(
-            [OperationStatus.Written, OperationStatus.NotServing, OperationStatus.StillQueued, OperationStatus.Written],
+            [OperationStatus.Written, OperationStatus.TooLate, OperationStatus.StillQueued, OperationStatus.Written],
             results.Select(result => result.Status));
         Assert.Equal([1], ReadAppended(scenario, at, keys[0]));
     }

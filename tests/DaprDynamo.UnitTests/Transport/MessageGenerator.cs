@@ -174,7 +174,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },
         new RecordTooLarge(Small()),
         new OperationCoordinated(new NeedsMemory(Math.Max(1, Small()))),
-        new OperationCoordinated(OperationResult.TooLate(NodeId())),
+        new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.TooLate, NodeId())),
         new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.StillQueued, NodeId())),
         new CountHints(),
         new ReadProblems(),

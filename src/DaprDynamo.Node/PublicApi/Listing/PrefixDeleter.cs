@@ -165,12 +165,12 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     }
 
     /// <summary>
-    /// Selects which failed delete to report to the client. One that may still take effect comes first, and overload and a node that is not
-    /// serving come last, because a 503 tells the client that the failed deletes have changed nothing.
+    /// Selects which failed delete to report to the client. One that may still take effect comes first, and those that were turned away
+    /// come last, because a 503 tells the client that the failed deletes have changed nothing.
     /// </summary>
     /// <returns>The failure; null if there is none.</returns>
     internal static OperationResult? FailureToReport(IEnumerable<OperationResult?> results) => results.Where(IsFailure)
-        .OrderBy(static result => result!.Status is OperationStatus.Overloaded or OperationStatus.NotServing)
+        .OrderBy(static result => result!.Status is OperationStatus.Overloaded or OperationStatus.NotServing or OperationStatus.TooLate)
         .ThenBy(static result => result!.Effect == OperationEffect.None)
         .FirstOrDefault();
 
@@ -184,8 +184,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     {
         OperationStatus.QuorumNotReached when consistency.IsStrong && result.Effect == OperationEffect.None => NoMajority,
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
-        OperationStatus.NotServing when result.IsTooLate =>
-            Problem.TooLate with { Detail = $"The cluster time has reached '{KeyApi.NotAfterHeader}'." },
+        OperationStatus.TooLate => Problem.TooLate with { Detail = $"The cluster time has reached '{KeyApi.NotAfterHeader}'." },
         OperationStatus.NotServing when result.IsClusterTimeUnknown =>
             Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),

@@ -149,7 +149,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeP
     private async ValueTask<OperationResult> SelectResultAfterRenewalAsync(
         OperationResult found, ReadKey renewal, OperationResult renewed, Deadline deadline)
     {
-        var isToBeRepeated = renewed is { Status: OperationStatus.StillQueued } or { IsTooLate: true };
+        var isToBeRepeated = renewed is { Status: OperationStatus.StillQueued or OperationStatus.TooLate };
         if (renewed.Status == OperationStatus.Found || isToBeRepeated || renewal.RenewalCondition != Condition.None)
         {
             return renewed;

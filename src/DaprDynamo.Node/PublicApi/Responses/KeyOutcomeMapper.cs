@@ -155,7 +155,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.AlreadyExists => AlreadyExists(operation, result),
         OperationStatus.QuorumNotReached => QuorumNotReached(operation, result),
         OperationStatus.Overloaded => Problem.Overloaded,
-        OperationStatus.NotServing when result.IsTooLate => Problem.TooLate,
+        OperationStatus.TooLate => Problem.TooLate,
         OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,

@@ -27,7 +27,7 @@ public sealed class ContractEnumMapTests
     public void Every_engine_status_maps_to_the_public_enum_value_of_the_same_name()
     {
         Assert.All(
-            Enum.GetValues<OperationStatus>().Except([OperationStatus.StepExecuted, OperationStatus.StillQueued]),
+            Enum.GetValues<OperationStatus>().Except([OperationStatus.StepExecuted, OperationStatus.StillQueued, OperationStatus.TooLate]),
             status => Assert.Equal(status.ToString(), RequestOutcome.Of(status).Status.ToString()));
         AssertSameNames<CallKind, RequestCallKind>(kind => ContractEnumMap<CallKind, RequestCallKind>.Of(kind, RequestCallKind.Unknown));
         AssertSameNames<PeerFailureKind, RequestCallOutcome>(kind =>
