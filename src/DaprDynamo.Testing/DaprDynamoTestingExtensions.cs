@@ -3,6 +3,7 @@ using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Client.Settings;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
@@ -61,7 +62,10 @@ public static class DaprDynamoTestingExtensions
     {
         ArgumentNullException.ThrowIfNull(host);
         ArgumentNullException.ThrowIfNull(cluster);
-        host.UseSetting(SettingsClients.RedirectionSetting(clientKey), string.Join(',', cluster.Addresses));
+
+        // The addresses travel in the host's settings, so that concurrent tests can use different clusters.
+        SettingsClients.FindTestNodes = FindTestNodes;
+        host.UseSetting(NodesSetting(clientKey), string.Join(',', cluster.Addresses));
         return host.ConfigureServices(services =>
         {
             if (SettingsClients.Find(services)?.HasUnredirected(clientKey) == true)
@@ -74,6 +78,11 @@ public static class DaprDynamoTestingExtensions
             services.UseDaprDynamo(cluster, clientKey);
         });
     }
+
+    private static string NodesSetting(string? connectionName) => $"DaprDynamoTesting:Nodes:{connectionName ?? "*"}";
+
+    private static string[]? FindTestNodes(IConfiguration configuration, string connectionName) =>
+        (configuration[NodesSetting(connectionName)] ?? configuration[NodesSetting(connectionName: null)])?.Split(',');
 
     // The client may be registered later, so the check runs whenever a client's options are built. It covers the options of all clients,
     // because the one that was meant would otherwise reach its real address.

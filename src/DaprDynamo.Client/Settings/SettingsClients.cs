@@ -12,15 +12,16 @@ namespace DaprDynamo.Client.Settings;
 /// </summary>
 internal sealed class SettingsClients
 {
-    private const string AllConnections = "*";
-
     private readonly List<(DaprDynamoClientOptions Options, DaprDynamoClient Client)> _clients = [];
     private readonly Dictionary<string, IConfiguration?> _configurations = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _unredirectedNames = new(StringComparer.Ordinal);
     private readonly StartupLogger _logger = new();
 
-    /// <summary>The setting through which the testing package replaces the addresses of one connection, or of all for null.</summary>
-    internal static string RedirectionSetting(string? connectionName) => $"DaprDynamo:TestNodes:{connectionName ?? AllConnections}";
+    /// <summary>
+    /// Returns the addresses that replace those of a connection, or null to keep them. Only the testing package sets it, so that no setting
+    /// can redirect an application in production, together with its token. It is static, because a source loads before the services exist.
+    /// </summary>
+    internal static Func<IConfiguration, string, string[]?>? FindTestNodes { get; set; }
 
     /// <returns>Null if the application has no source.</returns>
     internal static SettingsClients? Find(IServiceCollection services) =>
@@ -49,7 +50,7 @@ internal sealed class SettingsClients
         // Keep what the connection's first source has found, or its document could redirect the next source, together with the token.
         var configuration = CollectionsMarshal.GetValueRefOrAddDefault(_configurations, connectionName, out _) ??=
             new ConfigurationBuilder().AddInMemoryCollection(current.AsEnumerable()).Build();
-        var testNodes = configuration[RedirectionSetting(connectionName)] ?? configuration[RedirectionSetting(null)];
+        var testNodes = FindTestNodes?.Invoke(configuration, connectionName);
         var services = new ServiceCollection().AddSingleton<ILogger<DaprDynamoClient>>(_logger);
         var http = services.AddDaprDynamoClient(Configure);
         if (testNodes is null)
@@ -79,7 +80,7 @@ internal sealed class SettingsClients
             configure?.Invoke(target);
             if (testNodes is not null)
             {
-                target.RedirectTo(testNodes.Split(','));
+                target.RedirectTo(testNodes);
             }
 
             DaprDynamoHostExtensions.RequireAddress(target, connectionName);
