@@ -1,22 +1,27 @@
 using DaprDynamo.Client;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace DaprDynamo.HostTests.Client;
 
 /// <summary>
-/// A program that is written from the manual of release 0.7.0, and compiled against the current client. Edit it only to take a step that
+/// A program that is written from the manual of release 0.8.0, and compiled against the current client. Edit it only to take a step that
 /// <c>upgrading.md</c> tells users to take.
 /// </summary>
 internal sealed class ManualProgram(DaprDynamoClient client, string prefix)
 {
     internal static IReadOnlyList<string> ExpectedOutput { get; } =
     [
-        "profile Anna, replaced True, again False",
+        "profile Anna 555, replaced True, again False",
         "cart milk tea, deleted True",
         "visits 2, stock 6, Moved., rate-limited True",
         "batch False True, balance 7, sign-up True False, published True",
         "inbox 3 2 then 1, deleted 2, watched orders/1",
+        "offline devices/7, online 1",
+        "follow Value CaughtUp Removed",
+        "settings 7 items, currency EUR",
         "session signed in",
     ];
 
@@ -39,19 +44,20 @@ internal sealed class ManualProgram(DaprDynamoClient client, string prefix)
         return
         [
             await program.UpdateAsync(), await program.MergeAsync(), await program.PatchAsync(), await program.TransactAsync(),
-            await program.ListAndWatchAsync(), $"session {await cache.GetStringAsync("ann")}",
+            await program.ListAndWatchAsync(), await program.FindAsync(), await program.FollowAsync(),
+            await program.LoadSettingsAsync(node), $"session {await cache.GetStringAsync("ann")}",
         ];
     }
 
     private async Task<string> UpdateAsync()
     {
         var key = prefix + "users/ann";
-        await client.OverwriteAsync(key, new Profile("Ann"));
+        await client.OverwriteAsync(key, new { name = "Ann", phone = "555" });
         await client.UpdateAsync<Profile>(key, old => old[0] with { Name = "Anna" });
-        var read = await client.GetAsync<Profile>(key, ReadConsistency.Strong);
+        var read = await client.GetAsync<Contact>(key, ReadConsistency.Strong);
         var first = await client.TryReplaceAsync(key, new Profile("Bo"), read.ETag!);
         var second = await client.TryReplaceAsync(key, new Profile("Cy"), read.ETag!);
-        return $"profile {read.Value.Name}, replaced {first.Replaced}, again {second.Replaced}";
+        return $"profile {read.Value.Name} {read.Value.Phone}, replaced {first.Replaced}, again {second.Replaced}";
     }
 
     private async Task<string> MergeAsync()
@@ -110,8 +116,8 @@ internal sealed class ManualProgram(DaprDynamoClient client, string prefix)
         async Task<bool> SignUpAsync(int id)
         {
             var signUp = new KeyTransaction();
-            signUp.Create($"{prefix}users/{id}", "ann@example.com");
-            signUp.Create(prefix + "emails/ann@example.com", id);
+            signUp.TryCreate($"{prefix}users/{id}", "ann@example.com");
+            signUp.TryCreate(prefix + "emails/ann@example.com", id);
             return (await client.TransactAsync(signUp)).Committed;
         }
     }
@@ -136,7 +142,49 @@ internal sealed class ManualProgram(DaprDynamoClient client, string prefix)
             + $"deleted {deleted}, watched {change.Key[prefix.Length..]}";
     }
 
+    private async Task<string> FindAsync()
+    {
+        await client.OverwriteAsync(prefix + "devices/7", new Device("berlin", LastSeen: DateTimeOffset.UtcNow.AddHours(-1)));
+        await client.OverwriteAsync(prefix + "devices/8", new Device("berlin", LastSeen: DateTimeOffset.UtcNow));
+
+        var (devices, cutoff) = (new KeyRange(prefix + "devices/"), DateTimeOffset.UtcNow.AddMinutes(-5));
+        var offline = await client.FindAsync<Device>(devices, d => d.Site == "berlin" && d.LastSeen < cutoff).SingleAsync();
+        return $"offline {offline.Key[prefix.Length..]}, online {await client.CountAsync<Device>(devices, d => d.LastSeen >= cutoff)}";
+    }
+
+    private async Task<string> FollowAsync()
+    {
+        await client.OverwriteAsync(prefix + "followed/1", "tea");
+        List<FollowItemKind> kinds = [];
+        await foreach (var item in client.FollowAsync<string>(prefix + "followed/").Take(3))
+        {
+            kinds.Add(item.Kind);
+            if (item.Kind == FollowItemKind.CaughtUp)
+            {
+                await client.DeleteAsync(prefix + "followed/1");
+            }
+        }
+
+        return $"follow {string.Join(' ', kinds)}";
+    }
+
+    private async Task<string> LoadSettingsAsync(Uri node)
+    {
+        await client.OverwriteAsync(prefix + "settings", new { Checkout = new { MaxItems = 5, Currency = "EUR" } });
+        await client.OverwriteAsync(prefix + "settings/production", new { Checkout = new { MaxItems = 7 } });
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:store", node.ToString())]);
+        builder.AddDaprDynamoConfiguration("store", prefix + "settings");
+        builder.AddDaprDynamoConfiguration("store", prefix + "settings/production", options => options.IsOptional = true);
+        using var configuration = builder.Configuration;
+        return $"settings {configuration["Checkout:MaxItems"]} items, currency {configuration["Checkout:Currency"]}";
+    }
+
     private sealed record Profile(string Name);
+
+    private sealed record Contact(string Name, string Phone);
+
+    private sealed record Device(string Site, DateTimeOffset LastSeen);
 
     private sealed record Stock(int Left, int Sold);
 }
