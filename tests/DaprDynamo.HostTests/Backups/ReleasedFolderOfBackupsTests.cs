@@ -68,7 +68,10 @@ public sealed class ReleasedFolderOfBackupsTests
         folder.Unpack(Release.Of(version).PathOfFixture("backups.tar.gz"));
         using var store = new FolderStore(folder.Path);
         var old = StoredBackup.FindAll(await store.ListAsync(prefix: "", CancellationToken.None))[0];
-        var backup = new BackupInfo(old.Name.StartedAt.AddDays(1), "", KeyCount: 29, []);
+        var dayAfter = old.Name.StartedAt.AddDays(1);
+
+        // Since 0.8.0, backups are consistent by default, and only a consistent one can replace those.
+        var backup = new BackupInfo(dayAfter, "", KeyCount: 29, []) { ConsistentAt = dayAfter };
         var added = BackupSummary.Of(old.Name with { StartedAt = backup.StartedAt.UtcDateTime }, backup, old.SizeBytes);
         var pruner = new BackupPruner(store, _ => Task.CompletedTask);
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
@@ -47,6 +48,8 @@ public sealed class ReleasedHistoryTests
         Assert.Equal(version, snapshot!.Cluster.Nodes["node-1"].Stats!.Version);
         Assert.Equal(2, snapshot.Cluster.Ring!.Replicas);
         Assert.NotEmpty(snapshot.Events);
+        var recordsChanges = Release.Since("0.8.0").Contains(Release.Of(version));
+        Assert.Equal(recordsChanges, snapshot.Events.Any(stored => stored.Payload is MembershipChangeEvent));
         Assert.Contains(snapshot.Activity.Steps, step => step.Nodes.Count(node => node.NodeId is "node-1" or "node-2" or "node-3") == 3);
         Assert.Contains(snapshot.Activity.UnknownIntervals, interval => interval.NodeId == "node-3");
         var incidents = await new IncidentArchive(history.Database).ReadAsync(start, [], CancellationToken.None);

@@ -12,6 +12,7 @@ using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
+using KeyNamePageResponse = DaprDynamo.Contracts.PublicApi.KeyNamePageResponse;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
@@ -24,12 +25,17 @@ public sealed class ReleasedFolderTests
     // The prefix of the keys that exist only in the data folders of release 0.2.0 and later.
     private const string NewerKeys = "since-0.2.0/";
 
+    // The prefix of the keys that release 0.8.0 and later have indexed by @.site, which is 0 for the even ones of seven.
+    private const string IndexedKeys = "since-0.8.0/";
+
     private static readonly string[] Nodes = ["node-1", "node-2", "node-3"];
 
     /// <summary>The commits that were released, oldest first.</summary>
     public static TheoryData<string> Releases => ["80e1483", .. Release.All.Select(release => release.Commit)];
 
     private static int LargeKeyCountOf(string release) => Release.Since("0.3.0").Any(each => each.Commit == release) ? 6 : 0;
+
+    private static int IndexedKeyCountOf(string release) => Release.Since("0.8.0").Any(each => each.Commit == release) ? 7 : 0;
 
     // The values of each key as JSON text. A deleted key has no values.
     private static Dictionary<string, string[]> ExpectedOf(string release) => new(
@@ -38,6 +44,8 @@ public sealed class ReleasedFolderTests
             .Concat(Numbered("deleted", 5).Select(pair => KeyValuePair.Create<string, string[]>(pair.Key, [])))
             .Concat(Enumerable.Range(0, LargeKeyCountOf(release))
                 .Select(number => KeyValuePair.Create<string, string[]>($"large/{number}", [$"\"{number:D100000}\""])))
+            .Concat(Enumerable.Range(0, IndexedKeyCountOf(release))
+                .Select(number => KeyValuePair.Create<string, string[]>($"{IndexedKeys}{number}", [$$"""{"site":{{number % 2}}}"""])))
             .Append(new("siblings", ["\"one\"", "\"other\""])));
 
     [Theory]
@@ -136,9 +144,25 @@ public sealed class ReleasedFolderTests
             Assert.True((await store.TryReplaceAsync(NewerKeys + "conditional", "second", stored.ETag!)).Replaced);
         }
 
+        if (IndexedKeyCountOf(release) > 0)
+        {
+            await AssertIndexIsUsedAsync(cluster);
+        }
+
         var members = (await cluster.Nodes[0].MembersAsync()).Members;
         Assert.Equal([("node-1", "east"), ("node-2", "west"), ("node-3", "north")], members.Select(member => (member.NodeId, member.Zone)));
         Assert.All(members, member => Assert.Equal(MemberState.Ready, member.State));
+    }
+
+    private static async Task AssertIndexIsUsedAsync(NodeCluster cluster)
+    {
+        var node = cluster.Nodes[0].Address;
+        var indexes = await cluster.Http.GetFromJsonAsync<IndexesResponse>(new Uri(node, "/admin/indexes"));
+        Assert.Equal([(IndexedKeys, "@.site")], indexes!.Indexes.Select(index => (index.Prefix, index.Path)));
+
+        var page = await cluster.Http.GetFromJsonAsync<KeyNamePageResponse>(new Uri(node, $"/v1?prefix={IndexedKeys}&filter=@.site==0"));
+        Assert.True(page!.Indexed);
+        Assert.Equal(["0", "2", "4", "6"], page.Keys.Select(key => key[IndexedKeys.Length..]));
     }
 
     private static string PathOf(string release) => Path.Combine(AppContext.BaseDirectory, "Releases", release + ".tar.gz");

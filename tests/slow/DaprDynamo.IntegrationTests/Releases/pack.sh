@@ -98,6 +98,20 @@ pack_chain() {
     wait $!
     tar -C "$work/chain" -cf - . | gzip -9 >"$fixtures/chain.tar.gz"
 }
+index() { # METHOD PATH
+    curl -fsS -X "$1" -G "http://127.0.0.1:$((port + 1))/admin/indexes" -d prefix=since-0.8.0/ --data-urlencode "path=$2"
+    echo
+}
+add_indexes() {
+    for i in {0..5}; do call POST "since-0.8.0/$i" "{\"value\":{\"site\":$((i % 2))}}"; done
+    # The catalog also remembers a removal.
+    index PUT @.removed
+    index DELETE @.removed
+    index PUT @.site
+    until curl -fsS "http://127.0.0.1:$((port + 1))/admin/indexes" | grep -q '"pendingNodes":\[\]'; do sleep 0.2; done
+    # The database lacks the terms of this key until the write-ahead log is replayed.
+    call POST since-0.8.0/6 '{"value":{"site":0}}'
+}
 transact() { # PREFIX COUNT
     local operations
     operations=$(for i in $(seq 0 $(($2 - 1))); do printf '{"create":"%s/%d","value":%d},' "$1" "$i" "$i"; done)
@@ -133,7 +147,8 @@ call PUT siblings "{\"value\":\"other\",\"clock\":\"$clock\"}"
 # Paxos registers and expiry times exist since 0.2.0.
 if since 60a1892; then
     call POST since-0.2.0/conditional '{"value":"first"}' 'If-None-Match: *'
-    call POST 'since-0.2.0/expiring?ttl=60' '{"value":"gone"}'
+    # The value must outlast the backups on a busy machine, and expire before the tests read it.
+    call POST 'since-0.2.0/expiring?ttl=240' '{"value":"gone"}'
 fi
 
 # The tables of receipts and large values, the portal's history and the state store exist since 0.3.0.
@@ -151,6 +166,9 @@ fi
 
 # Folders of backups, the portal's incidents and transactions exist since 0.4.0.
 if since d17789a; then pack_backups; fi
+
+# Indexes of values exist since 0.8.0. So do the changes in member records and the identity of a data folder, which need no step.
+if since 37a5b0a; then add_indexes; fi
 
 kill -TERM "${nodes[node-3]}"
 wait "${nodes[node-3]}" || true
