@@ -17,7 +17,7 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
 
     internal static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
 
     // When a call last ended without a sign of an outage, and since when all calls have shown one (null if the last did not).
     private long _servedAt = long.MinValue;

@@ -104,7 +104,7 @@ public static class DaprDynamoClientExtensions
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<DaprDynamoClient>>()));
         services.Add(client);
-        PrependHttpDefaults(services, httpName);
+        RemoveDefaultLoggers(services, httpName);
         ClientPipelineFilter.AddTo(services);
         return services.AddHttpClient(httpName)
             .ConfigureHttpClient(static http => http.Timeout = Timeout.InfiniteTimeSpan)
@@ -131,21 +131,13 @@ public static class DaprDynamoClientExtensions
     }
 
     /// <summary>
-    /// Registers the settings that the application can override. They precede even those of <c>ConfigureHttpClientDefaults</c>, whose
-    /// loggers and primary handler they would otherwise discard.
+    /// Removes the default loggers. That precedes even the settings of <c>ConfigureHttpClientDefaults</c>, whose loggers it would otherwise
+    /// discard.
     /// </summary>
-    private static void PrependHttpDefaults(IServiceCollection services, string httpName)
+    private static void RemoveDefaultLoggers(IServiceCollection services, string httpName)
     {
         var defaults = new ServiceCollection();
-        var http = defaults.AddHttpClient(httpName).RemoveAllLoggers();
-
-        // The default handler of Microsoft.Extensions.Http 8 has no connect timeout, and never resolves a host name again while it is busy.
-        if (SocketsHttpHandler.IsSupported)
-        {
-            http.UseSocketsHttpHandler((sockets, provider) => sockets.PooledConnectionLifetime =
-                provider.GetRequiredService<IOptionsMonitor<HttpClientFactoryOptions>>().Get(httpName).HandlerLifetime);
-        }
-
+        defaults.AddHttpClient(httpName).RemoveAllLoggers();
         var settings = defaults.Where(static service => service.ServiceType == typeof(IConfigureOptions<HttpClientFactoryOptions>));
         foreach (var setting in settings)
         {

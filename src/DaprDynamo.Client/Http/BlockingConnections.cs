@@ -36,11 +36,9 @@ internal static class BlockingConnections
             RequestHeaderEncodingSelector = primary.RequestHeaderEncodingSelector,
             ResponseDrainTimeout = primary.ResponseDrainTimeout,
             ResponseHeaderEncodingSelector = primary.ResponseHeaderEncodingSelector,
-#if NET11_0_OR_GREATER
 #pragma warning disable SYSLIB5008 // The setting is experimental, and only copied.
             ShouldEvictConnection = primary.ShouldEvictConnection,
 #pragma warning restore SYSLIB5008
-#endif
             SslOptions = primary.SslOptions,
             UseCookies = primary.UseCookies,
             UseProxy = primary.UseProxy,

@@ -10,7 +10,7 @@ internal sealed class OwnThreadTimeProvider : TimeProvider
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(1);
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<OneShotTimer, long> _dueTimestamps = [];
     private long _scheduledAt;
     private bool _isRunning;

@@ -263,11 +263,10 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
             BatchOperationResponse operation when Status == HttpStatusCode.OK => operation.Incremented ?? [],
             _ => throw ToException(),
         };
-        using var value = state.Value is [var only] ? JsonDocument.Parse(only.Utf8, ApiJson.DocumentOptions) : null;
         return new()
         {
             Incremented = [.. incremented.Select(static number => number.ToString())],
-            Value = value?.RootElement.Clone(),
+            Value = state.Value is [var only] ? JsonElement.Parse(only.Utf8.Span, ApiJson.DocumentOptions) : null,
             ETag = EntityTags.Of(response, state.ETag)?.ToString(),
             ExpiresAt = state.ExpiresAt,
             ExpiresIn = ExpiresIn,

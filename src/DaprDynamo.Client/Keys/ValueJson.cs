@@ -54,7 +54,7 @@ internal sealed class ValueJson
 
     /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="NotSupportedException">The options cannot create a <typeparamref name="T"/>.</exception>
-    internal T Deserialize<T>(string key, RawJson stored) => Deserialize<T>(key, stored, Options.GetTypeInfo(typeof(T)));
+    internal T Deserialize<T>(string key, RawJson stored) => Deserialize<T>(key, stored, Options.GetTypeInfo<T>());
 
     /// <summary>Reads JSON as the type that <paramref name="value"/> is stored as, and serializes the result again.</summary>
     internal RawJson ReadBack(string key, RawJson stored, object? value, Type declared) =>

@@ -24,7 +24,7 @@ internal sealed class RenewingLease : ILease
     private readonly CancellationTokenSource _renewalCancellation = new();
 
     // Guards _term, _cancellationCallbacks and the cancellation of the lease.
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private LeaseTerm _term;
     private Task _cancellationCallbacks = Task.CompletedTask;
 

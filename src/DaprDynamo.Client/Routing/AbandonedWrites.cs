@@ -25,7 +25,7 @@ internal sealed class AbandonedWrites(TimeProvider time)
     /// <summary>When a client with the default timeout would try the next node.</summary>
     internal static readonly TimeSpan DefaultAttemptTime = TimeSpan.FromSeconds(2.5);
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<string, HashSet<Entry>> _entriesByKey = new(StringComparer.Ordinal);
     private readonly HashSet<Entry> _entriesWithPrefix = [];
     private volatile int _unsettledCount;

@@ -16,7 +16,7 @@ internal sealed class ClusterClock(TimeProvider time)
     // A full table is cleared, because departed members are never removed individually.
     private const int MaxNodes = 1024;
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<NodeAddress, Report> _reports = [];
     private Report? _newestTime;
 

@@ -25,7 +25,7 @@ internal sealed class HedgeDelay(TimeSpan minDelay)
     /// </summary>
     internal static readonly TimeSpan MinWriteDelay = TimeSpan.FromMilliseconds(500);
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private TimeSpan? _smoothedLatency;
     private TimeSpan _latencyVariation;
 

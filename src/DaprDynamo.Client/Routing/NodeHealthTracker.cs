@@ -13,7 +13,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     private static readonly TimeSpan MinProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxProbeDelay = TimeSpan.FromSeconds(60);
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly long _startedAt = time.GetTimestamp();
     private readonly Dictionary<NodeAddress, NodeHealth> _health =
         configured.ToDictionary(static node => node, static _ => new NodeHealth(IsConfirmedMember: true));

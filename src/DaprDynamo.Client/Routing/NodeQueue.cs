@@ -26,7 +26,7 @@ internal sealed class NodeQueue(TimeProvider time)
 
     private const int OperationsPerPlace = 2;
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly Lane[] _lanes = [.. Enum.GetValues<QueueLane>().Select(static _ => new Lane())];
     private int _usedPlaces;
     private int _usedPlacesThatMayWait;

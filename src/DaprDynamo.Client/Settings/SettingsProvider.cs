@@ -8,7 +8,7 @@ namespace DaprDynamo.Client.Settings;
 /// </summary>
 internal sealed class SettingsProvider(SettingsSource source) : ConfigurationProvider, IDisposable
 {
-    private readonly object _gate = new();
+    private readonly Lock _gate = new();
     private SettingsDocument? _document;
     private bool _isDisposed;
 

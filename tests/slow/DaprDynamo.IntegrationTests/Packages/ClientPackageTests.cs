@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -6,8 +5,8 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Packages;
 
 /// <summary>
-/// Packs the client, then builds and runs a program outside the repository that references the package and an old version of
-/// Microsoft.Extensions.Http. All other dependencies have their lowest versions, which no other test runs.
+/// Packs the client, then builds and runs a program outside the repository that references only that package. Unlike the test projects, it
+/// has neither ASP.NET Core nor pinned versions, so a dependency that the package omits is missing.
 /// </summary>
 [Trait("Check", "Release")]
 public sealed class ClientPackageTests : IDisposable
@@ -49,7 +48,6 @@ public sealed class ClientPackageTests : IDisposable
         var sockets = (SocketsHttpHandler)primary!;
         Console.WriteLine($"connections {sockets.ConnectTimeout} {sockets.PooledConnectionLifetime}");
         Console.WriteLine($"loggers {log.Count}");
-        Console.WriteLine($"versions {Environment.Version.Major} {typeof(IHttpClientFactory).Assembly.GetName().Version!.Major}");
 
         sealed class HttpLoggerCounter : ILoggerProvider
         {
@@ -69,13 +67,8 @@ public sealed class ClientPackageTests : IDisposable
 
     private readonly TempFolder _folder = new();
 
-    [Theory]
-    [InlineData(8, "8.0.0")]
-    [InlineData(8, "8.0.1")]
-    [InlineData(10, "10.0.0")]
-    [InlineData(11, "8.0.1")]
-    [InlineData(11, "11.0.0")]
-    public async Task Client_package_works_beside_older_packages(int dotnet, string httpVersion)
+    [Fact]
+    public async Task Client_package_works_in_a_console_application()
     {
         var packages = await PackAsync();
         File.WriteAllText(Path.Combine(_folder.Path, "Program.cs"), Program);
@@ -83,7 +76,7 @@ public sealed class ClientPackageTests : IDisposable
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net{dotnet}.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -96,14 +89,8 @@ public sealed class ClientPackageTests : IDisposable
                 <RestorePackagesPath>{Path.Combine(_folder.Path, "restored")}</RestorePackagesPath>
                 <RestoreFallbackFolders>{GlobalPackagesFolder}</RestoreFallbackFolders>
               </PropertyGroup>
-              <!-- Self-contained, because the machine may not have an earlier runtime. -->
-              <PropertyGroup Condition="'$(TargetFramework)' != 'net11.0'">
-                <RuntimeIdentifier>{RuntimeInformation.RuntimeIdentifier}</RuntimeIdentifier>
-                <SelfContained>true</SelfContained>
-              </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="DaprDynamo.Client" Version="*-*" />
-                <PackageReference Include="Microsoft.Extensions.Http" Version="{httpVersion}" />
               </ItemGroup>
             </Project>
             """);
@@ -115,7 +102,6 @@ public sealed class ClientPackageTests : IDisposable
         string[] expected =
         [
             "value tea", "change carts/ann", "setting 5", "session signed in", "connections 00:00:02 00:02:00", "loggers 0",
-            $"versions {dotnet} {Version.Parse(httpVersion).Major}",
         ];
         Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));
     }
@@ -127,9 +113,7 @@ public sealed class ClientPackageTests : IDisposable
         ? named
         : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
-    /// <summary>
-    /// Packs the build output and returns the package folder. Packing also validates the packages against the last release.
-    /// </summary>
+    /// <summary>Packs the build output and returns the package folder.</summary>
     private async Task<string> PackAsync()
     {
         var packages = Path.Combine(_folder.Path, "packages");

@@ -139,7 +139,6 @@ public sealed class TestingPackageTests : IDisposable
                 <ProjectReference Include="../Shop/Shop.csproj" />
                 <PackageReference Include="DaprDynamo.Testing" Version="*-*" />
                 <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="11.0.0" />
-                <PackageReference Include="Microsoft.Extensions.Http" Version="11.0.0" />
                 <PackageReference Include="Microsoft.NET.Test.Sdk" Version="18.11.0" />
                 <PackageReference Include="xunit" Version="2.9.3" />
                 <PackageReference Include="xunit.runner.visualstudio" Version="4.0.1" />
