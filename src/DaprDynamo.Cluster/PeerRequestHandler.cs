@@ -168,7 +168,10 @@ internal sealed class PeerRequestHandler(
                 BeginRebalance => await ring.Coordinator.BeginRebalanceAsync(),
                 PullRecords or PullReceipts => await ring.TransferSource.ReadAsync(request, cancellationToken),
                 PushPaxosState push => await ring.Merger.HandlePushAsync(push, cancellationToken),
-                _ => throw new ArgumentException($"Unknown request {request.GetType().Name}.", nameof(request)),
+
+                // The callers handle these. They are named, and not left to a default arm, so that a new request fails the build.
+                ReadReplica or MergeReplica or IAcceptorRequest or RequestBundle =>
+                    throw new ArgumentException($"{request.GetType().Name} cannot be dispatched.", nameof(request)),
             };
         }
         catch (StoreException failure)

@@ -3,7 +3,7 @@ using DaprDynamo.Backup.Entries;
 namespace DaprDynamo.Backup.Transfer;
 
 /// <summary>The options that reading entries from a cluster and writing entries to it have in common.</summary>
-public abstract record TransferOptions
+public closed record TransferOptions
 {
     /// <summary>The default of <see cref="RetryTimeout"/>, in seconds. It is long enough for a node to restart.</summary>
     public const int DefaultRetryTimeoutSeconds = 60;

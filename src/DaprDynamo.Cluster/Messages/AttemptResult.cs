@@ -21,7 +21,7 @@ public enum OperationEffect
 /// reaches a client.
 /// </summary>
 /// <param name="Effect">Whether the attempt has changed the key.</param>
-public abstract record AttemptResult(OperationEffect Effect);
+public closed record AttemptResult(OperationEffect Effect);
 
 /// <summary>The attempt has stopped before it loaded a record for which it had too little memory.</summary>
 /// <param name="RecordSizeBytes">The size of the record; 0 if only the operation's own value is large.</param>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using DaprDynamo.Cluster.Messages.Wire;
 using DaprDynamo.Core.Transactions;
 
@@ -65,14 +64,18 @@ internal sealed record EncodedReply : StepReply
         Decided decided => new(Code.Committed, NeedsNoCommit: decided.NeedsNoCommit),
         Resolved resolved => new(resolved.IsCommitted ? Code.Committed : Code.Aborted),
         WriteConfirmed => new(Code.Committed),
-        AttemptReport { Outcome: AttemptOutcome.Running } => new(Code.Running),
-        AttemptReport { Outcome: AttemptOutcome.Committed } => new(Code.Committed),
-        AttemptReport { Outcome: AttemptOutcome.Aborted } => new(Code.Aborted),
-        AttemptReport { Outcome: AttemptOutcome.Ended } => new(Code.Ended),
+        AttemptReport report => new(CodeOf(report.Outcome)),
         TransactionRejected rejected => new(Code.Rejected, RejectedNumber: rejected.OperationNumber),
         AlreadyApplied => new(Code.Replayed),
         EncodedReply encoded => encoded._content,
-        _ => throw new UnreachableException(),
+    };
+
+    private static Code CodeOf(AttemptOutcome outcome) => outcome switch
+    {
+        AttemptOutcome.Running => Code.Running,
+        AttemptOutcome.Committed => Code.Committed,
+        AttemptOutcome.Aborted => Code.Aborted,
+        AttemptOutcome.Ended => Code.Ended,
     };
 
     private readonly record struct Content(

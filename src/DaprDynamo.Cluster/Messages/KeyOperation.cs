@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>A client's operation on one key.</summary>
 /// <param name="Quorum">How many replicas must respond, 1 or more. A value above N means N, and null means the cluster's default.</param>
-public abstract record KeyOperation(Key Key, int? Quorum)
+public closed record KeyOperation(Key Key, int? Quorum)
 {
     // Null unless the operation is linearizable.
     private readonly OperationRoute? _proposerRoute;
@@ -74,7 +74,7 @@ public abstract record KeyOperation(Key Key, int? Quorum)
         WriteKey { Patch: not null } => Verb.Patch,
         WriteKey { Expected.Requirement: ValueRequirement.Absent } => Verb.Create,
         WriteKey => Verb.Put,
-        _ => Verb.Get,
+        ReadKey or TransactionStep => Verb.Get,
     };
 }
 

@@ -8,7 +8,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>A request from one node to another.</summary>
-public abstract record PeerRequest
+public closed record PeerRequest
 {
     // Decoding sets these on the request that it has just created, which saves a copy.
     private string _senderId = "";

@@ -9,7 +9,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>A request that expires. The receiver rejects it if its content is too old; see <see cref="ClockEcho"/>.</summary>
-public abstract record ExpiringRequest : PeerRequest
+public closed record ExpiringRequest : PeerRequest
 {
     private protected ExpiringRequest(RingRequirement ring, bool readsStoredData = false)
         : base(RequestPriority.Client, ring, readsStoredData)

@@ -7,7 +7,7 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>The response to a <see cref="PeerRequest"/>.</summary>
-public abstract record PeerResponse
+public closed record PeerResponse
 {
     /// <summary>Encodes the response for the wire.</summary>
     public EncodedMessage Encode() => FieldCodec.Write(this, Fields);

@@ -3,7 +3,7 @@ using DaprDynamo.Core.Transactions;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>The result of an executed <see cref="TransactionStep"/>. <see cref="EncodedReply"/> carries it between nodes.</summary>
-internal abstract record StepReply;
+internal closed record StepReply;
 
 /// <summary>The reply to <see cref="BeginAttempt"/>.</summary>
 internal sealed record AttemptBegun(ulong AttemptId) : StepReply;

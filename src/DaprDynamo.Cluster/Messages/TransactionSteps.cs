@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Messages;
 /// A step of a transaction on one key, which the key's proposer executes. Any step may be executed twice, also by two proposers. A step
 /// that has succeeded has a <see cref="OperationResult.Step"/>.
 /// </summary>
-internal abstract record TransactionStep : KeyOperation
+internal closed record TransactionStep : KeyOperation
 {
     private protected TransactionStep(Key key)
         : base(key, Quorum: 1) => IsLinearizable = true;
@@ -43,7 +43,7 @@ internal sealed record IntentReplacement(ulong IntentId, long MomentMs);
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>
 /// <param name="AttemptId">The attempt; 0 if the step locks nothing.</param>
 /// <param name="StartOrder">See <see cref="Intent.StartOrder"/>.</param>
-internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
+internal closed record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
     : TransactionStep(Key)
 {
     /// <summary>Whether the coordinator wants to respond before the commits; see <see cref="IntentWritten.NeedsNoCommit"/>.</summary>

@@ -64,7 +64,7 @@ internal static class CoordinatorRules
         // No client waits for recovery, and a second proposer would make a transaction start over that may only be slow.
         TransactionStep step => !step.IsForRecovery,
         WriteKey write => write.IdempotencyIdentity.IsIdempotent,
-        _ => operation.IsRead,
+        ReadKey => operation.IsRead,
     };
 
     /// <summary>Returns whether a late duplicate of an operation is harmless, even if the first execution has failed.</summary>

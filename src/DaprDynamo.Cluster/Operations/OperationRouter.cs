@@ -154,24 +154,20 @@ internal sealed class OperationRouter(
             while (attempt is not OperationResult)
             {
                 earlierEffect = earlierEffect == OperationEffect.None ? attempt.Effect : earlierEffect;
-                switch (attempt)
+                if (attempt is NeedsMemory needed && origin.IsForwarded && needed.RecordSizeBytes > origin.SenderLimitBytes)
                 {
-                    case NeedsMemory large when origin.IsForwarded && large.RecordSizeBytes > origin.SenderLimitBytes:
-                        // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
-                        return (TResult)attempt;
-                    case NeedsMemory large:
-                        operation = operation with { RecordSizeBytes = SizeBytesToReserve(operation, origin, large.RecordSizeBytes) };
-                        attempt = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
-                        break;
-                    case MetPendingWrite pending:
-                        trace = trace?.BeforeWaitForProposer();
-                        operation = operation with { Calls = trace?.Calls };
-                        var obstacle = pending.FirstRead is null ? await SettleAsync(operation, pending, cancellationToken) : null;
-                        var firstRead = pending.FirstRead ?? DottedVersionVectorSet.Empty;
-                        operation = operation with { FirstRead = obstacle is null ? firstRead : null };
-                        attempt = obstacle ?? await AttemptAsync(operation, origin, cancellationToken);
-                        break;
+                    // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
+                    return (TResult)attempt;
                 }
+
+                trace = attempt is MetPendingWrite ? trace?.BeforeWaitForProposer() : trace;
+                (operation, attempt) = attempt switch
+                {
+                    NeedsMemory large => await RetryOnLargeRecordAsync(operation, large, origin, cancellationToken),
+                    MetPendingWrite pending =>
+                        await RetryAfterPendingWriteAsync(operation with { Calls = trace?.Calls }, pending, origin, cancellationToken),
+                    OperationResult => (operation, attempt),
+                };
             }
 
             var result = ((OperationResult)attempt).After(earlierEffect, operation.ReplicaCount);
@@ -218,23 +214,34 @@ internal sealed class OperationRouter(
             OperationResult { IsFinal: true } => null,
             NeedsMemory or OperationResult { IsClusterTimeUnknown: true } => result,
             OperationResult { Status: OperationStatus.Overloaded or OperationStatus.StillQueued } => result,
-            _ => pending.Failure,
+            OperationResult or MetPendingWrite => pending.Failure,
         };
     }
 
-    private async Task<AttemptResult> ExecuteOnLargeRecordAsync(
-        RunningOperation operation, Origin origin, CancellationToken cancellationToken)
+    private async Task<(RunningOperation Operation, AttemptResult Attempt)> RetryAfterPendingWriteAsync(
+        RunningOperation operation, MetPendingWrite pending, Origin origin, CancellationToken cancellationToken)
     {
+        var obstacle = pending.FirstRead is null ? await SettleAsync(operation, pending, cancellationToken) : null;
+        var firstRead = pending.FirstRead ?? DottedVersionVectorSet.Empty;
+        operation = operation with { FirstRead = obstacle is null ? firstRead : null };
+        return (operation, obstacle ?? await AttemptAsync(operation, origin, cancellationToken));
+    }
+
+    private async Task<(RunningOperation Operation, AttemptResult Attempt)> RetryOnLargeRecordAsync(
+        RunningOperation operation, NeedsMemory large, Origin origin, CancellationToken cancellationToken)
+    {
+        operation = operation with { RecordSizeBytes = SizeBytesToReserve(operation, origin, large.RecordSizeBytes) };
         var isReserved = await ReserveResponseAsync(operation, origin);
         if (origin.Batch?.IsLeftOut(origin.IndexInBatch) == true)
         {
-            return OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
+            return (operation, OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId));
         }
 
         // The deadline also ends the attempts on a record that keeps growing.
-        return isReserved && !operation.Deadline.HasPassed(node.Time)
+        var attempt = isReserved && !operation.Deadline.HasPassed(node.Time)
             ? await AttemptAsync(operation, origin, cancellationToken)
             : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+        return (operation, attempt);
     }
 
     private static ValueTask<bool> ReserveResponseAsync(RunningOperation operation, Origin origin) => origin switch

@@ -128,7 +128,8 @@ internal sealed class OrderedWriteRouter(
             OperationResult failure => failure.After(OperationEffect.Unknown, operation.ReplicaCount),
 
             // Report an unknown outcome instead of routing again, which would send the operation to the proposer twice.
-            _ => operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown),
+            NeedsMemory or MetPendingWrite =>
+                operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown),
         };
     }
 }

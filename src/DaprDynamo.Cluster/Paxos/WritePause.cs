@@ -29,7 +29,7 @@ internal sealed class WritePause(OperationId id, Key? prefix)
     {
         Decision decision => Includes(key, decision.Intents),
         Intent => false,
-        _ => Includes(key),
+        null => Includes(key),
     };
 
     /// <summary>Returns whether a request asks an acceptor to vote for a change.</summary>

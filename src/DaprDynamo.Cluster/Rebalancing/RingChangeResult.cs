@@ -1,12 +1,7 @@
 namespace DaprDynamo.Cluster.Rebalancing;
 
 /// <summary>The result of a request to start a ring change.</summary>
-public abstract record RingChangeResult
-{
-    private protected RingChangeResult()
-    {
-    }
-}
+public closed record RingChangeResult;
 
 /// <summary>The ring change has started, and continues in the background.</summary>
 /// <param name="NodeId">The member that joins, leaves, is removed, claims more tokens, or carries a change of zones.</param>

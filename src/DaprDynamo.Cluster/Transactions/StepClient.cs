@@ -127,7 +127,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         WriteIntent => TransactionPhase.Intent,
         Decide => TransactionPhase.Decide,
         Resolve { IsCommitted: false } => TransactionPhase.Abort,
-        _ => TransactionPhase.Apply,
+        Resolve or AskOutcome or ConfirmWrite => TransactionPhase.Apply,
     };
 
     private static PeerFailureKind? FailureOf(OperationResult result) => result switch

@@ -8,7 +8,7 @@ namespace DaprDynamo.Core.Paxos;
 /// locks its key. Whatever preserves an accepted proposal therefore preserves the lock: restarts, transfers and repairs.
 /// </summary>
 /// <param name="AttemptId">The attempt of the transaction.</param>
-public abstract record TransactionRole(ulong AttemptId)
+public closed record TransactionRole(ulong AttemptId)
 {
     /// <summary>
     /// Whether the transaction may be acknowledged while this proposal is uncommitted, so that quorum reads must find its outcome.

@@ -16,7 +16,12 @@ internal static class TransactionRoleCodec
 
     internal static void Write(IBufferWriter<byte> to, TransactionRole role)
     {
-        Varint.Write(to, (role is Intent ? IntentKind : DecisionKind) | (role.MayBeAcknowledged ? MayBeAcknowledgedFlag : 0));
+        var kind = role switch
+        {
+            Intent => IntentKind,
+            Decision => DecisionKind,
+        };
+        Varint.Write(to, kind | (role.MayBeAcknowledged ? MayBeAcknowledgedFlag : 0));
         Fixed64.Write(to, role.AttemptId);
         if (role is Intent intent)
         {

@@ -3,7 +3,7 @@ namespace DaprDynamo.DaprState.Keys;
 /// <summary>A key in one of the forms in which a sidecar stores state.</summary>
 /// <param name="AppId">The application that wrote the key.</param>
 /// <param name="Name">The name that the application, the actor or the workflow engine has given to the value.</param>
-public abstract record DaprKey(string AppId, string Name)
+public closed record DaprKey(string AppId, string Name)
 {
     /// <summary>The text with which Dapr joins an app ID, an actor's type and ID, and a state's name.</summary>
     public const string Delimiter = "||";

@@ -29,7 +29,7 @@ public static partial class KeyOwners
     {
         WorkflowKey => KeyOwner.Workflow,
         ActorKey => KeyOwner.Actor,
-        _ => LockName.IsMatch(key) ? KeyOwner.Lock : null,
+        ApplicationKey or null => LockName.IsMatch(key) ? KeyOwner.Lock : null,
     };
 
     /// <summary>Returns whether a key's value looks like that of a lock that is held.</summary>

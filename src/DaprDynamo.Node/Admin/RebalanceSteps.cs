@@ -36,19 +36,18 @@ internal sealed class RebalanceSteps(ILogger logger)
         try
         {
             var result = await takeStep();
-            switch (result)
+            if (result is RingAlreadyBalanced)
             {
-                case RingAlreadyBalanced:
-                    Reset(attempts: 0);
-                    logger.LogInformation("Rebalancing has finished");
-                    return;
-                case RingChangeRejected rejected:
-                    SetWaitReason(rejected.Reason);
-                    break;
-                case RingChangeStarted:
-                    _waitReason = null;
-                    break;
+                Reset(attempts: 0);
+                logger.LogInformation("Rebalancing has finished");
+                return;
             }
+
+            SetWaitReason(result switch
+            {
+                RingChangeRejected rejected => rejected.Reason,
+                RingChangeStarted or RingAlreadyBalanced => null,
+            });
         }
         catch (StoreException failure)
         {
@@ -77,9 +76,9 @@ internal sealed class RebalanceSteps(ILogger logger)
         _attemptsLeft = attempts;
     }
 
-    private void SetWaitReason(string reason)
+    private void SetWaitReason(string? reason)
     {
-        if (reason != _waitReason)
+        if (reason is not null && reason != _waitReason)
         {
             logger.LogInformation("Rebalancing is waiting. {Reason}", reason);
         }

@@ -129,7 +129,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
             RingChangeStarted started => Accepted(
                 $"Rebalancing has started. {started.NodeId} is the first node to take over partitions. {zoneWarning}".TrimEnd()),
             RingChangeRejected rejected => new ProblemResult(Problem.Conflict(rejected.Reason)),
-            _ => Results.Ok(new ChangeResponse($"The cluster is already balanced. {zoneWarning}".TrimEnd())),
+            RingAlreadyBalanced => Results.Ok(new ChangeResponse($"The cluster is already balanced. {zoneWarning}".TrimEnd())),
         };
     }
 

@@ -75,7 +75,6 @@ internal sealed class MemoryPlan(long heapSizeBytes, bool isHeapShared = false)
 
         // Half of the heap overcommits it, but released nodes hold that much.
         MemoryUse.InMemoryStore => new(64, 1024, PartsOfReserve: 64),
-        _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 
     internal CapacityLimits CreateCapacityLimits(int maxConcurrentRequests)

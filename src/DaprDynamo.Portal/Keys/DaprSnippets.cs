@@ -20,7 +20,7 @@ internal static class DaprSnippets
             [new("curl", StateCurl(app, name)), new("C#", StateCSharp(name)), new("Python", StatePython(name))],
         WorkflowKey workflow => [new("curl", WorkflowCurl(workflow.AppId, workflow.Instance.InstanceId))],
         ActorKey(var app, var type, var id, var name) => [new("curl", ActorCurl(app, type, id, name)), new("C#", ActorCSharp(name))],
-        _ => null,
+        null => null,
     };
 
     private static string StateCurl(string app, string name)

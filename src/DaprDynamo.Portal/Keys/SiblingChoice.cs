@@ -115,45 +115,52 @@ public sealed class SiblingChoice
     /// <summary>
     /// Appends a part's JSON. Returns false if the selected sibling lacks the part, so that the property must be omitted.
     /// </summary>
-    private bool TryAppendJson(StringBuilder json, Part part)
+    private bool TryAppendJson(StringBuilder json, Part part) => part switch
     {
-        switch (part)
-        {
-            case Same same:
-                json.Append(same.Json);
-                return true;
-            case Differing differing:
-                var field = _fields[differing.Field];
-                var pick = _chosenSiblingByField[differing.Field];
-                var picked = pick == ArrayUnionIndex ? field.Merged : field.Values[pick];
-                json.Append(picked);
-                return picked is not null;
-            default:
-                json.Append('{');
-                var isFirst = true;
-                foreach (var (name, value) in ((Members)part).Parts)
-                {
-                    var before = json.Length;
-                    json.Append(isFirst ? "\"" : ",\"").Append(name).Append("\":");
-                    var isWritten = TryAppendJson(json, value);
-                    if (isWritten)
-                    {
-                        isFirst = false;
-                    }
-                    else
-                    {
-                        json.Length = before;
-                    }
-                }
+        Same same => TryAppendText(json, same.Json),
+        Differing differing => TryAppendText(json, FindChosenJson(differing.Field)),
+        Members members => TryAppendObject(json, members),
+    };
 
-                json.Append('}');
-                return true;
+    private static bool TryAppendText(StringBuilder json, string? text)
+    {
+        json.Append(text);
+        return text is not null;
+    }
+
+    private string? FindChosenJson(int fieldIndex)
+    {
+        var field = _fields[fieldIndex];
+        var pick = _chosenSiblingByField[fieldIndex];
+        return pick == ArrayUnionIndex ? field.Merged : field.Values[pick];
+    }
+
+    private bool TryAppendObject(StringBuilder json, Members members)
+    {
+        json.Append('{');
+        var isFirst = true;
+        foreach (var (name, value) in members.Parts)
+        {
+            var before = json.Length;
+            json.Append(isFirst ? "\"" : ",\"").Append(name).Append("\":");
+            var isWritten = TryAppendJson(json, value);
+            if (isWritten)
+            {
+                isFirst = false;
+            }
+            else
+            {
+                json.Length = before;
+            }
         }
+
+        json.Append('}');
+        return true;
     }
 
     private static string TextOf(JsonElement value) => Encoding.UTF8.GetString(CompactJson.Of(value).Span);
 
-    private abstract record Part;
+    private closed record Part;
 
     private sealed record Same(string Json) : Part;
 

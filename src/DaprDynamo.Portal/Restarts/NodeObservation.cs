@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Admin;
 namespace DaprDynamo.Portal.Restarts;
 
 /// <summary>What the portal has just found out about the node whose turn it is in a rolling restart.</summary>
-internal abstract record NodeObservation
+internal closed record NodeObservation
 {
     /// <summary>The node has left the cluster or was removed.</summary>
     internal sealed record Departed : NodeObservation;

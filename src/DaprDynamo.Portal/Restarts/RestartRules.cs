@@ -27,7 +27,7 @@ internal static class RestartRules
             NodeObservation.Unreachable down => cleared with { Stage = RestartStage.Down, Reason = down.Error },
             NodeObservation.Restarted { CatchUpReason: { } reason } => cleared with { Stage = RestartStage.CatchingUp, Reason = reason },
             NodeObservation.Restarted => cleared with { Stage = RestartStage.Done },
-            _ => cleared with { Stage = RestartStage.Skipped, Reason = "Skipped: no longer a member" },
+            NodeObservation.Departed => cleared with { Stage = RestartStage.Skipped, Reason = "Skipped: no longer a member" },
         };
         var since = next.Stage == node.Stage ? node.StageSince : now;
         var isOutOfService = next.Stage is RestartStage.Down or RestartStage.CatchingUp;

@@ -134,7 +134,6 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Increments => load.MeasureIncrementsAsync(duration),
         Workload.Counters => load.MeasureSessionsAsync(duration, static client => ((TypedKeyClient)client).IncrementOwnKeyAsync()),
         Workload.BesideLockedKey => load.MeasureBesideLockedKeyAsync(duration),
-        _ => throw new ArgumentOutOfRangeException(nameof(requests)),
     };
 
     private static bool UsesSessionKeys(Workload requests) => requests is Workload.Overwrites or Workload.StrongGets or Workload.Renewals

@@ -81,7 +81,6 @@ internal static class FaultPairGenerator
             PairFocus.Restores => ForRestores(run, random),
             PairFocus.HiddenChanges => ForHiddenChanges(run, random),
             PairFocus.Transactions => ForTransactions(seed, random),
-            _ => throw new ArgumentOutOfRangeException(nameof(focus), focus, "There is no workload for this focus."),
         };
     }
 

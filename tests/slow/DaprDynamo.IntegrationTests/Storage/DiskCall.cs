@@ -1,7 +1,7 @@
 namespace DaprDynamo.IntegrationTests.Storage;
 
 /// <summary>A recorded system call that changes a file, syncs it, or prints an acknowledgement.</summary>
-internal abstract record DiskCall
+internal closed record DiskCall
 {
     public sealed record Create(string Path) : DiskCall;
 

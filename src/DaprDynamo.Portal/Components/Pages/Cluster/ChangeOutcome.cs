@@ -25,6 +25,5 @@ internal static class ChangeOutcomeExtensions
         ChangeOutcome.Cancelled => "cancelled before it started",
         ChangeOutcome.FailedToStart => "failed to start",
         ChangeOutcome.LeaveCancelled => "cancelled",
-        _ => throw new ArgumentOutOfRangeException(nameof(outcome)),
     };
 }
