@@ -2,18 +2,13 @@ using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Backup.Formats;
 
-/// <summary>The bytes of a file or pipe. The stream can look ahead, and can continue with other bytes after the end.</summary>
+/// <summary>The bytes of a file or pipe. The stream can look ahead.</summary>
 /// <param name="input">The file. It is not disposed.</param>
 /// <param name="copy">Receives the bytes as they are read, so that a pipe can be read twice; null for no copy.</param>
 internal sealed class SourceStream(Stream input, Stream? copy) : AsyncReadStream
 {
     private ReadOnlyMemory<byte> _pending;
-
-    /// <summary>The bytes that follow the end of the file.</summary>
-    internal ReadOnlyMemory<byte> Suffix { get; set; }
-
-    /// <summary>Whether a read has gone beyond the file's last byte.</summary>
-    internal bool HasEnded { get; private set; }
+    private bool _hasEnded;
 
     /// <summary>Returns the start of the file without consuming it. Call it once, before the first read.</summary>
     internal async Task<ReadOnlyMemory<byte>> PeekAsync(int sizeBytes, CancellationToken cancellationToken)
@@ -26,7 +21,7 @@ internal sealed class SourceStream(Stream input, Stream? copy) : AsyncReadStream
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (_pending.IsEmpty && !HasEnded)
+        if (_pending.IsEmpty && !_hasEnded)
         {
             // WaitAsync makes Ctrl-C take effect immediately, because a read of standard input ignores its cancellation token.
             var length = await input.ReadAsync(buffer, cancellationToken).AsTask().WaitAsync(cancellationToken);
@@ -36,8 +31,7 @@ internal sealed class SourceStream(Stream input, Stream? copy) : AsyncReadStream
                 return length;
             }
 
-            HasEnded = true;
-            _pending = Suffix;
+            _hasEnded = true;
         }
 
         var part = _pending[..Math.Min(buffer.Length, _pending.Length)];

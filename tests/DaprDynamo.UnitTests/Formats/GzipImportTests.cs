@@ -16,9 +16,11 @@ public sealed class GzipImportTests
         var packed = Pack(Lines(new Random(seed), first: 0, count: 12), level);
         byte[] wrongChecksum = [.. packed[..^8], (byte)~packed[^8], .. packed[^7..]];
         byte[] followedByText = [.. packed, .. "{}"u8];
+        byte[] secondSignatureDamaged = [.. packed, 0, .. packed[1..]];
+        byte[] secondCutOff = [.. packed, packed[0]];
         var truncated = Enumerable.Range(2, packed.Length - 2).Select(size => packed[..size]);
 
-        foreach (var damaged in truncated.Concat([wrongChecksum, followedByText]))
+        foreach (var damaged in truncated.Concat([wrongChecksum, followedByText, secondSignatureDamaged, secondCutOff]))
         {
             Assert.Equal("The gzip file is cut off or corrupt.", await ImportRun.FirstErrorAsync(damaged, ImportRun.ById));
         }
