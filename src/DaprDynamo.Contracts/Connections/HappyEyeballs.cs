@@ -8,6 +8,10 @@ namespace DaprDynamo.Contracts.Connections;
 /// that does not respond uses up the connect timeout. On Windows, <c>localhost</c> has such an address whenever a server listens only on
 /// IPv4: <c>::1</c> comes first, and takes two seconds to refuse.
 /// </summary>
+/// <remarks>
+/// <see cref="ConnectAlgorithm.Parallel"/> races only IPv4 against IPv6, so a silent address still blocks the others of its family. It also
+/// has no synchronous form, which the client's blocking calls need in order to connect without the thread pool.
+/// </remarks>
 /// <param name="resolve">Returns a host's addresses, in the order that the operating system prefers.</param>
 /// <param name="connect">Connects a socket. Closing the socket must end the attempt.</param>
 /// <param name="time">The clock for <see cref="AttemptDelay"/>.</param>
