@@ -45,7 +45,7 @@ services:
 
   sidecar:
     <<: *service
-    image: daprio/daprd:1.18.3
+    image: daprio/daprd:1.19.3
     # The second configuration replaces the name resolution of the first, so that the sidecar does not register itself: see "service" below.
     command: >-
       /daprd --app-id ${NODE_ID} --app-port 6081 --app-protocol h2c --enable-app-health-check --app-health-check-path /healthz/live
@@ -67,7 +67,7 @@ services:
 
   sentry:
     <<: *service
-    image: daprio/sentry:1.18.3
+    image: daprio/sentry:1.19.3
     # Sentry ignores --healthz-listen-address, so it serves /healthz on every interface.
     command: >-
       /sentry --config /dapr/config.yaml --issuer-credentials /credentials --listen-address 127.0.0.1 --port 14200 --healthz-port 14201
