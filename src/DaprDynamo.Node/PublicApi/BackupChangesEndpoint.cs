@@ -62,25 +62,29 @@ internal sealed class BackupChangesEndpoint(
     // The token makes this a route handler, which the OpenAPI document describes, and not a bare request delegate.
     private async Task HandleAsync(HttpContext context, CancellationToken aborted)
     {
-        var (request, problem) = BackupRoundParser.Parse(context.Request);
-        problem ??= running.Node.NotServingReason is { } reason ? Problem.NotServing(reason) : null;
-        if (problem is not null)
+        if (!BackupRoundParser.Parse(context.Request).TryGet(out var request, out var problem))
         {
             await problem.WriteAsync(context);
+            return;
+        }
+
+        if (running.Node.NotServingReason is { } reason)
+        {
+            await Problem.NotServing(reason).WriteAsync(context);
             return;
         }
 
         // Reserve the memory in advance, so that a pause never waits for it.
         using var scope = admission.Begin(context);
         var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(KeyApi.MaxPageLimit));
-        var isReserved = isAdmitted && await scope.Response.GrowToAsync(request!.MaxSizeBytes, scope.Deadline);
+        var isReserved = isAdmitted && await scope.Response.GrowToAsync(request.MaxSizeBytes, scope.Deadline);
         if (!isReserved)
         {
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        var round = await running.Node.Backups.RunRoundAsync(request!, Deadline.After(scope.Deadline.Remaining(time) / 2, time), aborted);
+        var round = await running.Node.Backups.RunRoundAsync(request, Deadline.After(scope.Deadline.Remaining(time) / 2, time), aborted);
         scope.ReleasePermit();
         if (round.Pause > TimeSpan.Zero)
         {

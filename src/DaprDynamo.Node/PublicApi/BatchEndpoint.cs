@@ -28,22 +28,22 @@ internal sealed class BatchEndpoint(
 
     private async Task HandleAsync(HttpContext context)
     {
-        var (request, problem) = await parser.ReadAsync(context);
-        await (request switch
+        var read = await parser.ReadAsync(context);
+        await (read switch
         {
-            null => problem!.WriteAsync(context),
-            { IsAtomic: true } => transactions.HandleAsync(context, request),
-            _ => HandleBatchAsync(context, request),
+            Problem problem => problem.WriteAsync(context),
+            BatchRequest { IsAtomic: true } request => transactions.HandleAsync(context, request),
+            BatchRequest request => HandleBatchAsync(context, request),
         });
     }
 
     private async Task HandleBatchAsync(HttpContext context, BatchRequest request)
     {
         var parts = parser.Validate(request);
-        List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
+        List<ParsedOperation> parsed = [.. parts.Select(static part => part.Value).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
         using var scope = admission.Begin(context);
-        scope.RejectedStatuses = [.. parts.Where(static part => part.Parsed is null).Select(static part => part.Problem!.Status)];
+        scope.RejectedStatuses = [.. parts.Select(static part => part.Value).OfType<Problem>().Select(static problem => problem.Status)];
         var isAdmitted = await scope.TryAdmitAsync(Demand.OfBatch(operations));
         if (!isAdmitted)
         {

@@ -44,10 +44,10 @@ internal sealed class KeyEndpoints(
 
     private async Task HandleAsync(HttpContext context)
     {
-        var (parsed, problem) = await parser.ReadAsync(context);
-        if (parsed is null)
+        var read = await parser.ReadAsync(context);
+        if (!read.TryGet(out var parsed, out var problem))
         {
-            await problem!.WriteAsync(context);
+            await problem.WriteAsync(context);
             return;
         }
 
@@ -94,10 +94,10 @@ internal sealed class KeyEndpoints(
     private async Task FinishLongPollAsync(
         HttpContext context, ParsedOperation parsed, LongPoll poll, OperationResult first, AdmissionScope scope)
     {
-        var (result, problem) = await poll.FinishAsync(first);
-        if (result is null)
+        var last = await poll.FinishAsync(first);
+        if (!last.TryGet(out var result, out var problem))
         {
-            await problem!.WriteAsync(context);
+            await problem.WriteAsync(context);
             return;
         }
 

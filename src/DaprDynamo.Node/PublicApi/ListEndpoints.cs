@@ -33,10 +33,10 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        var (request, problem) = await ListRequest.ReadAsync(context.Request, KeyEndpoint.List, bodies);
-        if (request is null)
+        var read = await ListRequest.ReadAsync(context.Request, KeyEndpoint.List, bodies);
+        if (!read.TryGet(out var request, out var problem))
         {
-            await problem!.WriteAsync(context);
+            await problem.WriteAsync(context);
             return;
         }
 
@@ -54,16 +54,23 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        (var page, problem) = await list.ScanAsync(request, scope.Deadline, context.RequestAborted);
-        var sizeBytes = page is not null && request.IncludesValues ? Math.Min(page.ValuesSizeBytes, KeyApi.MaxPageSizeBytes) : 0;
-        var isReserved = page is null || await scope.Response.GrowToAsync(sizeBytes, page.Deadline);
+        var scanned = await list.ScanAsync(request, scope.Deadline, context.RequestAborted);
+        if (!scanned.TryGet(out var page, out problem))
+        {
+            scope.ReleasePermit();
+            await RespondAsync(context, (default, problem), isLarge: false);
+            return;
+        }
+
+        var sizeBytes = request.IncludesValues ? Math.Min(page.ValuesSizeBytes, KeyApi.MaxPageSizeBytes) : 0;
+        var isReserved = await scope.Response.GrowToAsync(sizeBytes, page.Deadline);
         if (!isReserved)
         {
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        var response = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
+        var response = await list.BuildAsync(request, page, context.RequestAborted);
         scope.ReleasePermit();
         await RespondAsync(context, response, isLarge: sizeBytes > MemoryPlan.MaxSmallResponseSizeBytes);
     }
@@ -101,10 +108,10 @@ internal sealed class ListEndpoints(
 
     private async Task DeleteAsync(HttpContext context)
     {
-        var (request, problem) = await ListRequest.ReadAsync(context.Request, KeyEndpoint.DeletePrefix, bodies);
-        if (request is null)
+        var read = await ListRequest.ReadAsync(context.Request, KeyEndpoint.DeletePrefix, bodies);
+        if (!read.TryGet(out var request, out var problem))
         {
-            await problem!.WriteAsync(context);
+            await problem.WriteAsync(context);
             return;
         }
 

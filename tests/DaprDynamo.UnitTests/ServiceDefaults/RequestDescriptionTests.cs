@@ -99,11 +99,11 @@ public sealed class RequestDescriptionTests
             var request = sample.ToReceived();
             var description = RequestDescription.Of(request);
             PublicRequest.Attach(request.HttpContext, KeyRights.Unrestricted);
-            var (deletion, _) = await ListRequest.ReadAsync(request, KeyEndpoint.DeletePrefix, new RequestBodyReader());
+            var deletion = await ListRequest.ReadAsync(request, KeyEndpoint.DeletePrefix, new RequestBodyReader());
             var isHarmless = sample.Method.ToUpperInvariant() switch
             {
                 "GET" or "HEAD" => description.EncodedKey is null || !request.Query.ContainsKey("ttl"),
-                "DELETE" => request.Path == "/v1" && deletion?.OnlyCounts != false,
+                "DELETE" => request.Path == "/v1" && deletion is not ListRequest { OnlyCounts: false },
                 var method => method is "OPTIONS" or "TRACE",
             };
 

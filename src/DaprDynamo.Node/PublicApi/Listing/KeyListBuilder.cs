@@ -40,9 +40,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     /// <summary>Finds the keys of a page and the sizes of their values.</summary>
-    /// <returns>Either the page or the problem.</returns>
-    internal async Task<(ScannedPage? Page, Problem? Problem)> ScanAsync(
-        ListRequest request, Deadline deadline, CancellationToken cancellationToken)
+    internal async Task<OrProblem<ScannedPage>> ScanAsync(ListRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
         // For the first page of a listing, get the current position in the stream of key changes before reading any keys. A watch that
         // starts from this position reports every write that the listing may miss. A position taken for a later page would skip writes to
@@ -52,10 +50,10 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
 
         // Keys whose values are read need no other check. A folder is never read, so the scan must verify that it has a key with a value.
         var effort = request is { IncludesValues: true, Delimiter: null } ? ScanEffort.Candidates : ScanEffort.Thorough;
-        var (page, problem) = request.ReadsAllReplicas
+        var scanned = request.ReadsAllReplicas
             ? await pages.ReadFromAllReplicasAsync(request, deadline, cancellationToken)
             : await pages.ReadAsync(request, request.Limit, effort, deadline, cancellationToken);
-        return (page is null ? null : page with { ChangesFrom = changesFrom?.ToString() }, problem);
+        return scanned is ScannedPage page ? page with { ChangesFrom = changesFrom?.ToString() } : scanned;
     }
 
     /// <summary>Builds the response for a page, and reads its values if they are requested.</summary>

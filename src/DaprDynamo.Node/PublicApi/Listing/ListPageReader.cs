@@ -34,13 +34,12 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
     /// <param name="limit">The maximum number of keys and folders.</param>
     /// <param name="effort">Whether the page may include keys that have been deleted.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
-    /// <returns>Either the page or the problem.</returns>
-    internal async Task<(ScannedPage? Page, Problem? Problem)> ReadAsync(
+    internal async Task<OrProblem<ScannedPage>> ReadAsync(
         ListRequest request, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
         if (running.Node.NotServingReason is { } reason)
         {
-            return (null, Problem.NotServing(reason));
+            return Problem.NotServing(reason);
         }
 
         Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
@@ -64,24 +63,23 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             }
             else
             {
-                return (null, IncompletePageProblem(batch));
+                return IncompletePageProblem(batch);
             }
         }
         while (!page.IsFinished && !(page.HasAdvanced && IsHalfOfTimeoutUsed(deadline)));
-        return (new ScannedPage(page.Keys, page.Next, ChangesFrom: null, deadline) { Folders = page.Folders, IsIndexed = isIndexed }, null);
+        return new ScannedPage(page.Keys, page.Next, ChangesFrom: null, deadline) { Folders = page.Folders, IsIndexed = isIndexed };
     }
 
     /// <summary>
     /// Reads the next page from every replica that responds. The keys may include deleted ones. The hints are counted first: a hint that is
     /// delivered between the two steps is then found by the scan, whereas in the opposite order both steps could miss its write.
     /// </summary>
-    /// <returns>Either the page or the problem.</returns>
-    internal async Task<(ScannedPage? Page, Problem? Problem)> ReadFromAllReplicasAsync(
+    internal async Task<OrProblem<ScannedPage>> ReadFromAllReplicasAsync(
         ListRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
         if (running.Node.NotServingReason is { } reason)
         {
-            return (null, Problem.NotServing(reason));
+            return Problem.NotServing(reason);
         }
 
         var hints = await CountHintsAsync(deadline, cancellationToken);
@@ -97,7 +95,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             // A scan to which no member responded has no position to continue from, and would look like the end of the listing.
             if (page.MissingPartitions.Length == running.Membership.Current.Settings.Space.Count)
             {
-                return (null, IncompletePageProblem(page));
+                return IncompletePageProblem(page);
             }
 
             coverage.AddScan(page);
@@ -105,7 +103,7 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             next = page.ContinueAfter;
         }
         while (next is not null && keys.Count < request.Limit && !IsHalfOfTimeoutUsed(deadline));
-        return (new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage }, null);
+        return new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage };
     }
 
     private Problem IncompletePageProblem(KeyPage page) =>

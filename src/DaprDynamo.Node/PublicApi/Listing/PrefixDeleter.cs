@@ -85,13 +85,13 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
 
             var deadline = scope.Deadline;
             var rest = request with { Range = request.Range.ContinueAfter(next) };
-            var (page, problem) = await pages.ReadAsync(rest, pageSize, effort, deadline, cancellationToken);
-            if (page is null)
+            var scanned = await pages.ReadAsync(rest, pageSize, effort, deadline, cancellationToken);
+            if (!scanned.TryGet(out var page, out var problem))
             {
                 // The page's keys are untouched, so a client may safely delete them in another way.
                 var lacksMajority = request is { Consistency.IsStrong: true, OnlyCounts: false }
-                    && problem!.Type == ProblemTypes.QuorumNotReached;
-                return Stopped(count, next, lacksMajority ? NoMajority.WithUnresponsive(problem!.UnresponsiveIds) : problem!);
+                    && problem.Type == ProblemTypes.QuorumNotReached;
+                return Stopped(count, next, lacksMajority ? NoMajority.WithUnresponsive(problem.UnresponsiveIds) : problem);
             }
 
             var (keys, after, _, _) = page;

@@ -18,8 +18,7 @@ internal static class BackupRoundParser
         (KeyApi.PauseParameter, "After the listing: 'true' to pause writes briefly and get 'consistentAt', if few changes are left"),
     ];
 
-    /// <returns>Either the request or the problem.</returns>
-    internal static (BackupRoundRequest? Request, Problem? Problem) Parse(HttpRequest request)
+    internal static OrProblem<BackupRoundRequest> Parse(HttpRequest request)
     {
         var query = new QueryReader(request.QueryString);
         var prefix = query.ReadKey(KeyApi.PrefixParameter);
@@ -27,24 +26,29 @@ internal static class BackupRoundParser
         var mayPause = query.ReadFlag(KeyApi.PauseParameter);
         if (query.Problem is { } invalid)
         {
-            return (null, invalid);
+            return invalid;
         }
 
         BackupPosition? from = null;
         if (query.Find(KeyApi.FromParameter) is { } text && !BackupPosition.TryParse(text, out from))
         {
-            return (null, Problem.BadRequest("'from' must be the 'position' of an earlier response."));
+            return Problem.BadRequest("'from' must be the 'position' of an earlier response.");
         }
 
         if ((mayPause, upTo, from) is (true, not null, _) or (true, _, null) or (_, not null, null))
         {
-            return (null, Problem.BadRequest("'upTo' and 'pause' each need 'from', and exclude each other."));
+            return Problem.BadRequest("'upTo' and 'pause' each need 'from', and exclude each other.");
         }
 
         // Every round needs the right to pause, so that a caller without it learns that before it has listed all keys.
         var rights = request.HttpContext.GetRights();
         return rights.CheckPrefix(KeyRight.Write, prefix) is { } denial
-            ? (null, denial)
-            : (new(prefix, from, KeyApi.MaxPageSizeBytes) { UpTo = upTo, MayPause = mayPause, Client = rights.Client?.Name }, null);
+            ? denial
+            : new BackupRoundRequest(prefix, from, KeyApi.MaxPageSizeBytes)
+            {
+                UpTo = upTo,
+                MayPause = mayPause,
+                Client = rights.Client?.Name,
+            };
     }
 }

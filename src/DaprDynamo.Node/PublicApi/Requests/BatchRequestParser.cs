@@ -7,59 +7,56 @@ using DaprDynamo.Node.PublicApi.Problems;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
-/// <summary>One operation of a batch after validation: either the operation to execute, or the problem that makes it invalid.</summary>
-internal readonly record struct BatchPart(ParsedOperation? Parsed, Problem? Problem);
-
 /// <summary>Parses a batch request, and validates each operation with the same rules as a single-key request.</summary>
 internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRules rules)
 {
     /// <summary>Reads the query, headers and body of a batch or a transaction.</summary>
     /// <returns>Either the request, or the problem that makes it invalid as a whole.</returns>
-    internal async Task<(BatchRequest? Request, Problem? Problem)> ReadAsync(HttpContext context)
+    internal async Task<OrProblem<BatchRequest>> ReadAsync(HttpContext context)
     {
         if (OptionValidator.CheckQueryAndHeaders(context.Request, KeyEndpoint.Batch) is { } misplaced)
         {
-            return (null, misplaced);
+            return misplaced;
         }
 
         if (!RequestOptions.TryRead(context.Request, KeyEndpoint.Batch, out var defaults, out var invalid))
         {
-            return (null, invalid);
+            return invalid;
         }
 
         if (defaults.TimeToLive is { } ttl && !TimeToLive.IsWellFormedForWrite(ttl))
         {
-            return (null, Problem.BadTimeToLive);
+            return Problem.BadTimeToLive;
         }
 
         if (!IdempotencyKey.IsValid(defaults.IdempotencyKey))
         {
-            return (null, Problem.BadIdempotencyKey);
+            return Problem.BadIdempotencyKey;
         }
 
         try
         {
             var ifTooLarge = defaults.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.BatchTooLarge;
-            var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies, ifTooLarge);
-            if (body is null)
+            var read = await BodyReader.ReadJsonAsync(context.Request, bodies, ifTooLarge);
+            if (!read.TryGet(out var body, out var problem))
             {
-                return (null, problem);
+                return problem;
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
-            return (new(items, isAtomic, defaults, context.GetRights()), null);
+            return new BatchRequest(items, isAtomic, defaults, context.GetRights());
         }
         catch (JsonException malformed)
         {
-            return (null, Problem.BadJson(malformed));
+            return Problem.BadJson(malformed);
         }
     }
 
     /// <summary>Validates the operations of a batch that is not atomic.</summary>
-    internal BatchPart[] Validate(BatchRequest request)
+    internal OrProblem<ParsedOperation>[] Validate(BatchRequest request)
     {
         var items = request.Items;
-        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, request))];
+        OrProblem<ParsedOperation>[] parts = [.. items.Select(item => ValidateOperation(item, request))];
 
         // Find the writes that use the batch's idempotency key instead of their own. Identical writes among them are given distinct request
         // IDs below, because they would otherwise be mistaken for retries of each other.
@@ -69,30 +66,31 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         {
             foreach (var (index, i) in copies.Index())
             {
-                var parsed = parts[i].Parsed!;
+                var parsed = (ParsedOperation)parts[i].Value!;
                 var write = (WriteKey)parsed.Operation;
                 var copy = write with
                 {
                     IdempotencyIdentity =
                     IdempotencyKey.ComputeIdentityOfDuplicateWrite(write.IdempotencyIdentity, index, copies.Count)
                 };
-                parts[i] = new(parsed with { Operation = copy }, Problem: null);
+                parts[i] = parsed with { Operation = copy };
             }
         }
 
         return parts;
 
-        static ulong IdOf(BatchPart part) => (part.Parsed?.Operation as WriteKey)?.IdempotencyIdentity.Id ?? 0;
+        static ulong IdOf(OrProblem<ParsedOperation> part) =>
+            part is ParsedOperation { Operation: WriteKey write } ? write.IdempotencyIdentity.Id : 0;
     }
 
     /// <summary>
     /// Validates one operation of a batch, and converts it for the engine. A write without its own idempotency key uses that of the batch.
     /// </summary>
-    private BatchPart ValidateOperation(BatchItem item, BatchRequest request)
+    private OrProblem<ParsedOperation> ValidateOperation(BatchItem item, BatchRequest request)
     {
         if (item.IsCheck)
         {
-            return new(null, Problem.BadRequest("'check' is valid only in a transaction, which has \"atomic\": true."));
+            return Problem.BadRequest("'check' is valid only in a transaction, which has \"atomic\": true.");
         }
 
         var options = request.OptionsOf(item);
@@ -101,24 +99,27 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         if (item.Problem is { } problem
             || !OperationRules.TryCreateOperation(item.Method, item.Key!, options, out var operation, out problem))
         {
-            return new(null, problem);
+            return problem;
         }
 
         if (hasOwnKey && operation is not WriteKey { IsLinearizable: true })
         {
-            return new(
-                null,
-                Problem.BadRequest($"'{KeyApi.IdempotencyKeyProperty}' is valid only on conditional writes, overwrites and patches."));
+            return Problem.BadRequest($"'{KeyApi.IdempotencyKeyProperty}' is valid only on conditional writes, overwrites and patches.");
         }
 
-        var (parsed, rejection) = operation is WriteKey write
+        var validated = operation is WriteKey write
             ? rules.ApplyBodyAndOptionsToWrite(item.Method, write, options, item.Body)
             : rules.ApplyTimeToLive(operation, options);
-        if (parsed is not null && item is { TraceId: not null } or { ReturnsValue: true })
+        if (!validated.TryGet(out var parsed, out var rejection))
+        {
+            return rejection;
+        }
+
+        if (item is { TraceId: not null } or { ReturnsValue: true })
         {
             parsed = parsed with { TraceId = item.TraceId, ReturnsValue = item.ReturnsValue };
         }
 
-        return parsed?.Authorize(request.Rights) is { } denial ? new(null, denial) : new(parsed, rejection);
+        return parsed.Authorize(request.Rights) is { } denial ? denial : parsed;
     }
 }

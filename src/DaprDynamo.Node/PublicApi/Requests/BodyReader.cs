@@ -19,33 +19,29 @@ internal static class BodyReader
     internal delegate T ReadDocument<T>(ref Utf8JsonReader reader);
 
     /// <summary>Reads a body whose content type must be JSON.</summary>
-    /// <returns>Either the body or the problem.</returns>
-    internal static ValueTask<(byte[]? Body, Problem? Problem)> ReadJsonAsync(
-        HttpRequest request, RequestBodyReader bodies, Problem ifTooLarge) =>
-        IsJson(request) ? AwaitBodyOrProblemAsync(bodies.ReadAsync(request), ifTooLarge) : new((null, Problem.WrongContentType));
+    internal static ValueTask<OrProblem<byte[]>> ReadJsonAsync(HttpRequest request, RequestBodyReader bodies, Problem ifTooLarge) =>
+        IsJson(request) ? AwaitBodyOrProblemAsync(bodies.ReadAsync(request), ifTooLarge) : new(Problem.WrongContentType);
 
     /// <summary>
     /// Waits until <see cref="RequestBodyReader"/> has read a request body. A broken or oversized body, or an exhausted memory budget, is
     /// converted to an error response.
     /// </summary>
-    /// <returns>Either the body or the problem.</returns>
-    internal static async ValueTask<(byte[]? Body, Problem? Problem)> AwaitBodyOrProblemAsync(
-        ValueTask<byte[]?> reading, Problem ifTooLarge)
+    internal static async ValueTask<OrProblem<byte[]>> AwaitBodyOrProblemAsync(ValueTask<byte[]?> reading, Problem ifTooLarge)
     {
         try
         {
             var body = await reading;
-            return (body, body is null ? Problem.Overloaded : null);
+            return body is null ? Problem.Overloaded : body;
         }
         catch (BadHttpRequestException rejected) when (rejected.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
-            return (null, ifTooLarge);
+            return ifTooLarge;
         }
         catch (IOException broken) when (broken is not BadHttpRequestException)
         {
             // Report this as the client's error. Kestrel throws a plain IOException for some invalid framing, such as a chunk size that
             // overflows.
-            return (null, Problem.IncompleteRequestBody);
+            return Problem.IncompleteRequestBody;
         }
     }
 

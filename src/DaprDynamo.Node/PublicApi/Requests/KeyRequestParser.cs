@@ -13,26 +13,25 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader bodies)
 {
     /// <summary>Reads a single-key request, including its body, and converts it to an operation.</summary>
-    /// <returns>Either the operation or the problem.</returns>
-    internal async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ReadAsync(HttpContext context)
+    internal async ValueTask<OrProblem<ParsedOperation>> ReadAsync(HttpContext context)
     {
         try
         {
-            var (parsed, problem) = await ParseAsync(context);
-            return parsed?.Authorize(context.GetRights()) is { } denial ? (null, denial) : (parsed, problem);
+            var result = await ParseAsync(context);
+            return result is ParsedOperation parsed && parsed.Authorize(context.GetRights()) is { } denial ? denial : result;
         }
         catch (JsonException malformed)
         {
-            return (null, Problem.BadJson(malformed));
+            return Problem.BadJson(malformed);
         }
     }
 
-    private async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ParseAsync(HttpContext context)
+    private async ValueTask<OrProblem<ParsedOperation>> ParseAsync(HttpContext context)
     {
         var request = context.Request;
         if (!TryReadKey(context, out var key, out var problem))
         {
-            return (null, problem);
+            return problem;
         }
 
         var endpoint = EndpointOf(request.Method);
@@ -43,7 +42,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             || !RequestOptions.TryRead(request, endpoint, out var options, out problem)
             || !OperationRules.TryCreateOperation(request.Method, key, options, out var operation, out problem))
         {
-            return (null, problem);
+            return problem;
         }
 
         if (operation is not WriteKey write)
@@ -67,16 +66,16 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         if (endpoint == KeyEndpoint.Patch && patchFormat is null && !BodyReader.IsJson(request))
         {
             context.Response.Headers["Accept-Patch"] = $"{PatchApi.JsonPatchMediaType}, {PatchApi.MergePatchMediaType}";
-            return (null, PatchProblems.WrongContentType);
+            return PatchProblems.WrongContentType;
         }
 
         var ifTooLarge = options.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.ValueTooLarge;
-        (var bytes, problem) = await (patchFormat is null
+        var read = await (patchFormat is null
             ? BodyReader.ReadJsonAsync(request, bodies, ifTooLarge)
             : BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAsync(request), ifTooLarge));
-        if (bytes is null)
+        if (!read.TryGet(out var bytes, out problem))
         {
-            return (null, problem);
+            return problem;
         }
 
         var body = (endpoint, patchFormat) switch
@@ -86,7 +85,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             _ => WriteBody.Parse(bytes, endpoint),
         };
         return body.Problem is { } notAccepted
-            ? (null, notAccepted)
+            ? notAccepted
             : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
     }
 
@@ -119,27 +118,29 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     }
 
     /// <summary>Reads the body of a PUT that sets several siblings. Such a body may be as large as the largest record.</summary>
-    private async Task<(ParsedOperation? Parsed, Problem? Problem)> ReadSiblingsAsync(
-        HttpRequest request, WriteKey write, OperationOptions options)
+    private async Task<OrProblem<ParsedOperation>> ReadSiblingsAsync(HttpRequest request, WriteKey write, OperationOptions options)
     {
         if (!write.IsLinearizable)
         {
-            return (null, Problem.UnconditionalSiblings);
+            return Problem.UnconditionalSiblings;
         }
 
         if (options.TimeToLive is not null)
         {
-            return (null, Problem.BadRequest("'ttl' is not valid as a query parameter here. Set the JSON property 'ttl' on each sibling."));
+            return Problem.BadRequest("'ttl' is not valid as a query parameter here. Set the JSON property 'ttl' on each sibling.");
         }
 
         SiblingsWrites.RaiseBodySizeLimit(request);
         if (bodies.CanNeverRead(request) && request.ContentLength <= KeyApi.MaxSiblingsBodySizeBytes)
         {
-            return (null, Problem.SiblingsExceedMemory);
+            return Problem.SiblingsExceedMemory;
         }
 
-        var (bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies, Problem.SiblingsTooLarge);
-        return bytes is null ? (null, problem) : rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes));
+        return await BodyReader.ReadJsonAsync(request, bodies, Problem.SiblingsTooLarge) switch
+        {
+            byte[] bytes => rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes)),
+            Problem problem => problem,
+        };
     }
 
     private static KeyEndpoint EndpointOf(string method) => method switch

@@ -48,19 +48,17 @@ internal sealed record ListRequest(ScanRange Range)
     internal bool OnlyCounts { get; private init; }
 
     /// <summary>Parses and authorizes a request to <see cref="KeyEndpoint.List"/>, <c>Watch</c> or <c>DeletePrefix</c>.</summary>
-    /// <returns>Either the request or the problem.</returns>
-    internal static async Task<(ListRequest? Request, Problem? Problem)> ReadAsync(
-        HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies)
+    internal static async Task<OrProblem<ListRequest>> ReadAsync(HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies)
     {
         if (await OptionValidator.CheckRequestThatTakesNoBodyAsync(request, endpoint, bodies) is { } misplaced)
         {
-            return (null, misplaced);
+            return misplaced;
         }
 
         var query = new QueryReader(request.QueryString);
         if (query.Problem is { } problem || !RequestOptions.TryRead(request, endpoint, out var options, out problem))
         {
-            return (null, problem);
+            return problem;
         }
 
         var parsed = Parse(query, endpoint, options);
@@ -69,7 +67,7 @@ internal sealed record ListRequest(ScanRange Range)
             ?? CheckRange(parsed.Range, endpoint)
             ?? parsed.CheckCombination(query)
             ?? request.HttpContext.GetRights().CheckPrefix(right, parsed.Range.Prefix);
-        return problem is null ? (parsed, null) : (null, problem);
+        return problem is null ? parsed : problem;
     }
 
     private static ListRequest Parse(QueryReader query, KeyEndpoint endpoint, OperationOptions options)

@@ -65,9 +65,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <param name="method">POST, PUT, PATCH or DELETE.</param>
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
     /// <param name="body">The value and the clock. A delete has no value.</param>
-    /// <returns>Either the operation or the problem.</returns>
-    internal (ParsedOperation? Parsed, Problem? Problem) ApplyBodyAndOptionsToWrite(
-        string method, WriteKey write, OperationOptions options, WriteBody body)
+    internal OrProblem<ParsedOperation> ApplyBodyAndOptionsToWrite(string method, WriteKey write, OperationOptions options, WriteBody body)
     {
         if (HttpMethods.IsPatch(method))
         {
@@ -90,7 +88,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             };
             if (problem is not null)
             {
-                return (null, problem);
+                return problem;
             }
 
             clock = isCreate ? null : clock;
@@ -99,13 +97,13 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         // A linearizable write replaces all values, so only an ETag keeps it from removing one that the clock does not cover.
         if (clock is not null && write is { IsLinearizable: true, Expected.IfMatchTags.IsEmpty: true })
         {
-            return (null, Problem.ClockWithoutEffect);
+            return Problem.ClockWithoutEffect;
         }
 
         VersionVector? seen = null;
         if (clock is not null && clocks.Decode(write.Key, clock, out seen) is { } rejection)
         {
-            return (null, rejection);
+            return rejection;
         }
 
         return write.IsLinearizable
@@ -113,17 +111,17 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             : ApplyTimeToLive(write with { Value = value, Seen = seen }, options);
     }
 
-    private (ParsedOperation? Parsed, Problem? Problem) ApplyPatchToWrite(WriteKey write, OperationOptions options, WriteBody body)
+    private OrProblem<ParsedOperation> ApplyPatchToWrite(WriteKey write, OperationOptions options, WriteBody body)
     {
         if (body is not { Value: { } json, PatchFormat: { } format })
         {
-            return (null, PatchProblems.NotOneDocument);
+            return PatchProblems.NotOneDocument;
         }
 
         var (initialExpiresAtMs, invalid) = timeToLive.ComputeInitialExpiry(options);
         if ((CheckSize(json, options) ?? invalid) is { } problem)
         {
-            return (null, problem);
+            return problem;
         }
 
         try
@@ -138,16 +136,16 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         }
         catch (InvalidDataException malformed)
         {
-            return (null, PatchProblems.Malformed(malformed.Message));
+            return PatchProblems.Malformed(malformed.Message);
         }
     }
 
-    private (ParsedOperation? Parsed, Problem? Problem) ApplyOptionsToLinearizableWrite(
+    private OrProblem<ParsedOperation> ApplyOptionsToLinearizableWrite(
         string method, WriteKey write, ReadOnlyMemory<byte>? value, OperationOptions options)
     {
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
         {
-            return (null, Problem.BadIdempotencyKey);
+            return Problem.BadIdempotencyKey;
         }
 
         var identity = options.IdempotencyKey is [{ } key]
@@ -160,25 +158,23 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <summary>Adds several values, their expiries and the idempotency identity to a linearizable PUT.</summary>
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
     /// <param name="siblings">The values, of which there is at least one.</param>
-    /// <returns>Either the operation or the problem.</returns>
-    internal (ParsedOperation? Parsed, Problem? Problem) ApplySiblingsToWrite(
-        WriteKey write, OperationOptions options, IReadOnlyList<SiblingItem> siblings)
+    internal OrProblem<ParsedOperation> ApplySiblingsToWrite(WriteKey write, OperationOptions options, IReadOnlyList<SiblingItem> siblings)
     {
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
         {
-            return (null, Problem.BadIdempotencyKey);
+            return Problem.BadIdempotencyKey;
         }
 
         // Validate each sibling as if it were the only value of the write.
         var singleWrites = new List<WriteKey>(siblings.Count);
         foreach (var (value, ttl) in siblings)
         {
-            var (single, problem) = CheckSize(value, options) is { } tooLarge
-                ? (null, tooLarge)
+            var validated = CheckSize(value, options) is { } tooLarge
+                ? tooLarge
                 : ApplyTimeToLive(write with { Value = value }, options with { TimeToLive = ttl });
-            if (single is null)
+            if (!validated.TryGet(out var single, out var problem))
             {
-                return (null, problem);
+                return problem;
             }
 
             singleWrites.Add((WriteKey)single.Operation);
@@ -190,24 +186,24 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             IdempotencyIdentity =
                 options.IdempotencyKey is [{ } key] ? IdempotencyKey.ComputeIdentityOfSiblingsWrite(key, write, siblings) : default,
         };
-        return (new(write, options.Conditions), null);
+        return new ParsedOperation(write, options.Conditions);
     }
 
     /// <summary>
     /// Applies the <c>ttl</c> option to a read or write, and returns either the operation, now ready to execute, or the validation error.
     /// </summary>
-    internal (ParsedOperation? Parsed, Problem? Problem) ApplyTimeToLive(KeyOperation operation, OperationOptions options)
+    internal OrProblem<ParsedOperation> ApplyTimeToLive(KeyOperation operation, OperationOptions options)
     {
         if (operation is ReadKey && options.TimeToLive is ['/', ..] text)
         {
             return JsonPointer.TryParse(text, out var pointer)
-                ? (new(operation, options.Conditions) { TtlJsonPointer = pointer }, null)
-                : (null, Problem.BadTimeToLive);
+                ? new ParsedOperation(operation, options.Conditions) { TtlJsonPointer = pointer }
+                : Problem.BadTimeToLive;
         }
 
         return timeToLive.TryApply(options.TimeToLive, ref operation, out var problem)
-            ? (new(operation, options.Conditions), null)
-            : (null, problem);
+            ? new ParsedOperation(operation, options.Conditions)
+            : problem;
     }
 
     private static Problem? CheckSize(ReadOnlyMemory<byte> value, OperationOptions options) => options.HasExtendedLimits switch

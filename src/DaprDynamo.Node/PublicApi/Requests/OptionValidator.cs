@@ -63,10 +63,14 @@ internal static class OptionValidator
         }
 
         var reading = bodies.ReadAndReleaseReservationAsync(request);
-        var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(reading, Problem.ValueTooLarge);
+        var read = await BodyReader.AwaitBodyOrProblemAsync(reading, Problem.ValueTooLarge);
         try
         {
-            return body is null ? problem : CheckEmptyJson(JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8), endpoint);
+            return read switch
+            {
+                byte[] body => CheckEmptyJson(JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8), endpoint),
+                Problem problem => problem,
+            };
         }
         catch (JsonException)
         {

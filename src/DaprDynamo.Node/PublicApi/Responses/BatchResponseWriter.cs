@@ -24,7 +24,8 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     /// <param name="results">The results of the valid operations, in the same order.</param>
     /// <param name="valuesSizeBytes">See <see cref="ValuesSizeBytesOf"/>.</param>
     internal Task WriteAsync(
-        HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results, long valuesSizeBytes) =>
+        HttpContext context, IReadOnlyList<OrProblem<ParsedOperation>> parts, IReadOnlyList<OperationResult> results,
+        long valuesSizeBytes) =>
         WriteAsync(context, EntriesOf(parts, results), valuesSizeBytes);
 
     /// <summary>Writes the response to a transaction that has succeeded. The caller has checked that the values fit.</summary>
@@ -88,15 +89,15 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     /// in between.
     /// </summary>
     private IEnumerable<(KeyOutcome Outcome, bool WithValues)> EntriesOf(
-        IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results)
+        IReadOnlyList<OrProblem<ParsedOperation>> parts, IReadOnlyList<OperationResult> results)
     {
         var next = 0;
         var sizeBytes = 0L;
-        foreach (var (parsed, problem) in parts)
+        foreach (var part in parts)
         {
-            if (parsed is null)
+            if (!part.TryGet(out var parsed, out var problem))
             {
-                yield return (new KeyOutcome(problem!.Status) { Problem = problem }, true);
+                yield return (new KeyOutcome(problem.Status) { Problem = problem }, true);
                 continue;
             }
 

@@ -18,12 +18,12 @@ internal sealed class TransactionHandler(
     {
         var reported = new ReceivedTransaction();
         PublicRequest.Of(context).Transaction = reported;
-        var (parsed, invalid) = request.Items.Count > KeyApi.MaxTransactionOperations
-            ? (null, TransactionProblems.TooManyOperations)
+        var validated = request.Items.Count > KeyApi.MaxTransactionOperations
+            ? TransactionProblems.TooManyOperations
             : parser.Parse(request);
-        if (parsed is null)
+        if (!validated.TryGet(out var parsed, out var invalid))
         {
-            await invalid!.WriteAsync(context);
+            await invalid.WriteAsync(context);
             return;
         }
 

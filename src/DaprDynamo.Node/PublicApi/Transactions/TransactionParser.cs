@@ -18,8 +18,7 @@ internal sealed record ParsedTransaction(Transaction Transaction, IReadOnlyList<
 /// <summary>Validates and authorizes the operations of an atomic batch. One invalid or denied operation rejects them all.</summary>
 internal sealed class TransactionParser(OperationRules rules)
 {
-    /// <returns>Either the transaction or the problem.</returns>
-    internal (ParsedTransaction? Parsed, Problem? Problem) Parse(BatchRequest request)
+    internal OrProblem<ParsedTransaction> Parse(BatchRequest request)
     {
         var parsed = new List<ParsedOperation>(request.Items.Count);
         var operations = ImmutableArray.CreateBuilder<TransactionOperation>(request.Items.Count);
@@ -27,15 +26,15 @@ internal sealed class TransactionParser(OperationRules rules)
         {
             var options = request.OptionsOf(item);
             var problem = item.Problem ?? FindUnsupportedOption(item, options);
-            var (single, invalid) = problem is null ? ParseOperation(item, options) : (null, problem);
-            if (single is null)
+            var validated = problem is null ? ParseOperation(item, options) : problem;
+            if (!validated.TryGet(out var single, out var invalid))
             {
-                return (null, TransactionProblems.AtOperation(invalid!, index, item.Key));
+                return TransactionProblems.AtOperation(invalid, index, item.Key);
             }
 
             if (single.Authorize(request.Rights) is { } denial)
             {
-                return (null, TransactionProblems.AtOperation(denial, index, item.Key));
+                return TransactionProblems.AtOperation(denial, index, item.Key);
             }
 
             parsed.Add(single);
@@ -51,12 +50,12 @@ internal sealed class TransactionParser(OperationRules rules)
         var getIndex = request.Items.Index().FirstOrDefault(static each => each.Item.IsGet, (-1, null!)).Index;
         if (getIndex >= 0 && transaction.Operations.Any(static operation => operation.IsWrite))
         {
-            return (null, TransactionProblems.AtOperation(TransactionProblems.GetAmongWrites, getIndex, request.Items[getIndex].Key));
+            return TransactionProblems.AtOperation(TransactionProblems.GetAmongWrites, getIndex, request.Items[getIndex].Key);
         }
 
         if (HasTooManyIncrements(transaction.Operations))
         {
-            return (null, PatchProblems.TooManyIncrements);
+            return PatchProblems.TooManyIncrements;
         }
 
         if (request.Defaults.IdempotencyKey is [{ } key])
@@ -68,7 +67,7 @@ internal sealed class TransactionParser(OperationRules rules)
             };
         }
 
-        return (new(transaction, parsed), null);
+        return new ParsedTransaction(transaction, parsed);
     }
 
     /// <summary>A key's one receipt holds the results of all its increments.</summary>
@@ -96,16 +95,16 @@ internal sealed class TransactionParser(OperationRules rules)
     private static bool AsksToKeepSiblings(BatchItem item, OperationOptions withDefaults) =>
         HttpMethods.IsPut(item.Method) && withDefaults.OverwritesAllSiblings is false;
 
-    private (ParsedOperation? Parsed, Problem? Problem) ParseOperation(BatchItem item, OperationOptions options)
+    private OrProblem<ParsedOperation> ParseOperation(BatchItem item, OperationOptions options)
     {
         if (ConditionOf(item) is not { } expected)
         {
-            return (null, Problem.ImpossibleCondition);
+            return Problem.ImpossibleCondition;
         }
 
         if (HttpMethods.IsGet(item.Method))
         {
-            return (new(new ReadKey(item.Key!, Quorum: null) { IsLinearizable = true }, options.Conditions), null);
+            return new ParsedOperation(new ReadKey(item.Key!, Quorum: null) { IsLinearizable = true }, options.Conditions);
         }
 
         var write = WriteKey.Linearizable(item.Key!, quorum: null, value: null, expected);

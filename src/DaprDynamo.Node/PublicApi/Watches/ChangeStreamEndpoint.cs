@@ -43,9 +43,15 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
     /// <summary>Streams until the client disconnects, changes may have been missed, or this node can no longer serve the watch.</summary>
     internal async Task StreamAsync(HttpContext context)
     {
-        var (request, invalid) = await ListRequest.ReadAsync(context.Request, KeyEndpoint.Watch, bodies);
+        var read = await ListRequest.ReadAsync(context.Request, KeyEndpoint.Watch, bodies);
+        if (!read.TryGet(out var request, out var invalid))
+        {
+            await RejectAsync(context, invalid);
+            return;
+        }
+
         var isIdValid = TryReadPosition(context.Request, out var from);
-        if ((invalid ?? limiter.RejectionProblem ?? (isIdValid ? null : BadEventIdProblem)) is { } problem)
+        if ((limiter.RejectionProblem ?? (isIdValid ? null : BadEventIdProblem)) is { } problem)
         {
             await RejectAsync(context, problem);
             return;
@@ -62,7 +68,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         try
         {
-            var batches = running.Node.Watches.ReadChangesAsync(request!.Range.Prefix, from, permit.Ended);
+            var batches = running.Node.Watches.ReadChangesAsync(request.Range.Prefix, from, permit.Ended);
             var endedWithGap = await WriteBatchesAsync(context, batches, from, permit.Ended);
             if (endedWithGap)
             {

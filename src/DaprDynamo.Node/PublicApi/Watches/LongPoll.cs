@@ -71,7 +71,7 @@ internal sealed class LongPoll(HttpContext context, Preconditions known, Running
 
     /// <summary>Waits for a change after the first read, and ends the watch, so that a slow client does not hold its permit.</summary>
     /// <returns>Either the result of the last read or the problem.</returns>
-    internal async Task<(OperationResult? Result, Problem? Problem)> FinishAsync(OperationResult first)
+    internal async Task<OrProblem<OperationResult>> FinishAsync(OperationResult first)
     {
         if (_watch is null || _permit is null)
         {
@@ -81,11 +81,11 @@ internal sealed class LongPoll(HttpContext context, Preconditions known, Running
         try
         {
             var last = await WaitForChangeAsync(_watch, first, _until, _permit.Ended);
-            return (last, last is null ? Interruption : null);
+            return last is null ? Interruption : last;
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            return (null, Interruption);
+            return Interruption;
         }
         finally
         {

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.AspNetCore.Http;
@@ -29,7 +30,7 @@ public class BatchResponseWriterTests
 
         await node.Host.Services.GetRequiredService<BatchResponseWriter>().WriteAsync(
             context,
-            [new(new(new ReadKey(key, null), default), null), new(null, Problem.BadQuorum), new(new(put, default), null)],
+            [new ParsedOperation(new ReadKey(key, null), default), Problem.BadQuorum, new ParsedOperation(put, default)],
             [
                 new OperationResult(OperationStatus.Found, "node-1", OperationEffect.None)
                 {
