@@ -96,7 +96,7 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
     private async Task<SendResult> WaitAndSendAsync(Ticket ticket)
     {
         var (call, attempt) = (ticket.Call, ticket.Attempt);
-        SendResult? result;
+        TicketResult result;
         using (attempt.Cancelled.UnsafeRegister(static ticket => ((Ticket)ticket!).GiveUp(), ticket))
         {
             result = await ticket.Task.ConfigureAwait(false);
@@ -107,10 +107,12 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
             ClientTelemetry.RecordRequest(attempt.Node);
         }
 
-        // Without a result, either the request has its turn, or its batch has left it to be sent alone.
-        return result ?? await (ticket.State == TicketState.Alone
-            ? SendInPlaceAsync(ticket)
-            : SendInTurnAsync(call, attempt, QueueLane.Blocked)).ConfigureAwait(false);
+        return result switch
+        {
+            SendResult sent => sent,
+            NextStep.SendAlone => await SendInPlaceAsync(ticket).ConfigureAwait(false),
+            NextStep.QueueAgain => await SendInTurnAsync(call, attempt, QueueLane.Blocked).ConfigureAwait(false),
+        };
     }
 
     /// <param name="call">The call.</param>
@@ -272,7 +274,7 @@ internal sealed class NodeSender(HttpClient http, DaprDynamoClientOptions option
 
         for (var i = 0; i < sent.Count; i++)
         {
-            sent[i].TrySetResult(results[i]);
+            sent[i].TrySetResult(results[i] is { } result ? result : NextStep.QueueAgain);
         }
     }
 

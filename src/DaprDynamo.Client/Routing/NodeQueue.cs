@@ -162,7 +162,7 @@ internal sealed class NodeQueue(TimeProvider time)
         _usedPlacesThatMayWait += ticket.MayWait ? 1 : 0;
         ticket.State = TicketState.Alone;
         TakePlaces(lane, ticket);
-        ticket.SetResult(null);
+        ticket.SetResult(NextStep.SendAlone);
     }
 
     private void StartCombined(Lane lane, List<QueueTicket> group)

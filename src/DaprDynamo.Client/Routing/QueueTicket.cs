@@ -32,10 +32,10 @@ internal enum TicketState
 }
 
 /// <summary>
-/// One attempt's entry in a <see cref="NodeQueue"/>. Its task completes with the attempt's result, or with null if the request is to be
-/// sent alone. Continuations run asynchronously, so that one caller's code delays neither the queue nor the other callers of its batch.
+/// One attempt's entry in a <see cref="NodeQueue"/>. Continuations of its task run asynchronously, so that one caller's code delays neither
+/// the queue nor the other callers of its batch.
 /// </summary>
-internal abstract class QueueTicket() : TaskCompletionSource<SendResult?>(TaskCreationOptions.RunContinuationsAsynchronously)
+internal abstract class QueueTicket() : TaskCompletionSource<TicketResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     internal required QueueLane Lane { get; init; }
 
