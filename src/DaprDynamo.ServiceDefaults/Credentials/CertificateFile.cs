@@ -6,6 +6,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
 
+/// <summary>Either a certificate, or why it cannot be used.</summary>
+internal readonly union CertificateOrError(SslStreamCertificateContext, string);
+
 /// <summary>A TLS certificate that Kestrel's settings name by path, in PEM or PKCS #12 format.</summary>
 internal sealed class CertificateFile(IConfigurationSection settings, string contentRoot)
 {
@@ -20,33 +23,35 @@ internal sealed class CertificateFile(IConfigurationSection settings, string con
     internal IEnumerable<string> Files => _keyPath is null ? [_path] : [_path, _keyPath];
 
     /// <summary>Reads the certificate, its private key and the intermediate certificates that follow it.</summary>
-    /// <returns>Either the certificate, or why it cannot be used.</returns>
-    internal (SslStreamCertificateContext? Certificate, string? Error) Read()
+    internal CertificateOrError Read()
     {
         try
         {
             var chain = _keyPath is null ? X509CertificateLoader.LoadPkcs12CollectionFromFile(_path, _password) : ReadPem();
             return chain.FirstOrDefault(static certificate => certificate.HasPrivateKey) is { } own
-                ? (SslStreamCertificateContext.Create(own, chain, offline: true), null)
-                : (null, $"'{_path}' has no private key");
+                ? SslStreamCertificateContext.Create(own, chain, offline: true)
+                : $"'{_path}' has no private key";
         }
         catch (Exception failure)
             when (failure is CryptographicException or ArgumentException || DiskErrors.IsFileError(failure))
         {
-            return (null, $"'{_path}' cannot be used: {failure.Message}");
+            return $"'{_path}' cannot be used: {failure.Message}";
         }
     }
 
     /// <summary>Reads the certificate to replace one that works. It rejects a certificate that every peer would reject now.</summary>
     /// <returns>Either the certificate, or why it cannot be used. If that is because it is not valid yet, also when it will be.</returns>
-    internal (SslStreamCertificateContext? Certificate, string? Error, DateTimeOffset? ValidFrom) ReadRenewal(DateTimeOffset now)
-    {
-        var (certificate, error) = Read();
-        if (certificate is not { TargetCertificate: var own })
+    internal (SslStreamCertificateContext? Certificate, string? Error, DateTimeOffset? ValidFrom) ReadRenewal(DateTimeOffset now) =>
+        Read() switch
         {
-            return (null, error, null);
-        }
+            SslStreamCertificateContext certificate => CheckRenewal(certificate, now),
+            string error => (null, error, null),
+        };
 
+    private (SslStreamCertificateContext? Certificate, string? Error, DateTimeOffset? ValidFrom) CheckRenewal(
+        SslStreamCertificateContext certificate, DateTimeOffset now)
+    {
+        var own = certificate.TargetCertificate;
         var validFrom = certificate.IntermediateCertificates.Append(own).Max(static each => each.NotBefore.ToUniversalTime());
         return own switch
         {

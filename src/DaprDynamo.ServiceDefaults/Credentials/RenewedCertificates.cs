@@ -29,7 +29,7 @@ public sealed class RenewedCertificates : IReloadable, ICertificateSource
         [
             .. from settings in FindCertificateSettings(configuration.GetSection(Section))
                let file = new CertificateFile(settings, environment.ContentRootPath)
-               let certificate = file.Read().Certificate
+               let certificate = file.Read().Value as SslStreamCertificateContext
                where certificate is not null
                select new Entry(file, certificate.TargetCertificate, certificate),
         ];
