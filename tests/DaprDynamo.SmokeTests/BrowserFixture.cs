@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.SmokeTests;
 
 /// <summary>A headless instance of the system's Chromium, started when the first test opens a tab.</summary>
-public sealed class BrowserFixture : IAsyncLifetime
+public sealed class BrowserFixture : IAsyncDisposable
 {
     /// <summary>
     /// A host name that this browser resolves to loopback. Unlike <c>localhost</c>, it is not a secure context on plain HTTP.
@@ -27,8 +27,6 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     private IPlaywright? _playwright;
     private IBrowser? _browser;
-
-    public Task InitializeAsync() => Task.CompletedTask;
 
     /// <summary>Opens a tab in a new browser context, which shares no cookies, storage or cache with other tabs.</summary>
     /// <param name="address">The base URL for relative navigation.</param>
@@ -57,7 +55,7 @@ public sealed class BrowserFixture : IAsyncLifetime
         return new Tab(await context.NewPageAsync(), ownsContext: true);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_browser is not null)
         {

@@ -247,7 +247,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
         internal DaprDynamoClient SmallClient => ClientOf(_small.Http, _small[1].Address);
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Large = await TestCluster.StartAsync(4);
             _small = await TestCluster.StartAsync(1);
@@ -259,7 +259,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
                 () => Large.Output(20));
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await Large.DisposeAsync();
             await _small.DisposeAsync();

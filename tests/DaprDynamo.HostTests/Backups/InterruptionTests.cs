@@ -140,7 +140,7 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
 
         internal Uri Address => _node.Address;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             _node = await TestNode.StartAsync();
 
@@ -149,7 +149,7 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
                 () => _node.Host.Services.GetRequiredService<RunningNode>().Node.ClusterTimeMs is not null, () => _node.Output(20));
         }
 
-        public async Task DisposeAsync() => await _node.DisposeAsync();
+        public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
         internal DaprDynamoClient ClientOf(HttpClient http) => BackupRestoreTests.Clusters.ClientOf(http, _node.Address);
     }

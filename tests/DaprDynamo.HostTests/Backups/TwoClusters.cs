@@ -15,13 +15,13 @@ public sealed class TwoClusters : IAsyncLifetime
 
     internal DaprDynamoClient SecondClient => BackupRestoreTests.Clusters.ClientOf(Second.Http, Second.Address);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         First = await TestNode.StartAsync();
         Second = await TestNode.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await First.DisposeAsync();
         await Second.DisposeAsync();

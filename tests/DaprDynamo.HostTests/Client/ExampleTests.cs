@@ -13,9 +13,9 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
     /// <summary>Hides <see cref="System.Console"/>, so that the unchanged examples print to the test.</summary>
     private RecordingConsole Console { get; } = new();
 
-    public Task InitializeAsync() => store.Client().DeleteAllAsync("orders/");
+    public async ValueTask InitializeAsync() => await store.Client().DeleteAllAsync("orders/");
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public void Every_XML_documentation_example_also_appears_in_a_test()

@@ -29,7 +29,7 @@ public sealed class FollowFaultTests : IAsyncLifetime
     private int _lastValue;
     private int _lists;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new DaprDynamoTestClusterOptions
         {
@@ -43,7 +43,7 @@ public sealed class FollowFaultTests : IAsyncLifetime
         _cluster = await DaprDynamoTestCluster.StartAsync(options);
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Follower_ends_with_the_contents_of_the_store()

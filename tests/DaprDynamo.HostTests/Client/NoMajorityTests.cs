@@ -113,7 +113,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
 
         internal HttpClient Http => _cluster![1].Http;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             _cluster = await TestCluster.StartAsync(3);
             await Client().CreateAsync<string[]>(KeyRing, ["<key />"], quorum: 3);
@@ -133,7 +133,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
                 () => "The node does not notice that its peers have stopped.");
         }
 
-        public async Task DisposeAsync() => await _cluster!.DisposeAsync();
+        public async ValueTask DisposeAsync() => await _cluster!.DisposeAsync();
 
         internal DaprDynamoClient Client(FakeLogger? logger = null) =>
             new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[1].Address }, time: null, logger);

@@ -14,7 +14,8 @@ public sealed class RunningStore : IAsyncLifetime
     internal DaprDynamoClient Client(HttpMessageHandler? handler = null) =>
         new(handler is null ? new HttpClient() : new HttpClient(handler), LongTimeouts.Client with { BaseAddress = Address });
 
-    public async Task InitializeAsync() => _node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "" });
+    public async ValueTask InitializeAsync() =>
+        _node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "" });
 
-    public async Task DisposeAsync() => await _node!.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node!.DisposeAsync();
 }

@@ -24,9 +24,9 @@ public sealed class SettingsHostTests : IAsyncLifetime
 
     private DaprDynamoTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await PatientCluster.StartAsync(nodeCount: 1);
+    public async ValueTask InitializeAsync() => _cluster = await PatientCluster.StartAsync(nodeCount: 1);
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Options_log_levels_feature_flags_and_health_follow_the_keys()

@@ -184,7 +184,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
 
         internal DaprDynamoClient[] Clients { get; private set; } = [];
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             var started = await TestCluster.StartAsync(3);
             _cluster = started;
@@ -193,7 +193,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
             DaprDynamoClient Connect(int number) => new(started.Http, LongTimeouts.Client with { BaseAddress = started[number].Address });
         }
 
-        public async Task DisposeAsync() => await _cluster!.DisposeAsync();
+        public async ValueTask DisposeAsync() => await _cluster!.DisposeAsync();
     }
 
     /// <summary>The arguments of one of the two writes, which come from a read before both.</summary>

@@ -3,7 +3,6 @@ using System.Reflection;
 using DaprDynamo.Cluster;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.Costs;
 

@@ -1,5 +1,6 @@
 using DaprDynamo.TestKit.Processes;
 using Xunit;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace DaprDynamo.HostTests.Costs;
 
@@ -24,20 +25,18 @@ internal static class CostProgram
         using var folder = new TempFolder();
         var resultFile = Path.Combine(folder.Path, "costs.txt");
         var assemblyFile = typeof(CostProgram).Assembly.Location;
-        await using var child = ChildProcess.Start("The cost measurement", assemblyFile, [resultFile], folder.Path, RuntimeSettings);
+        string[] arguments = [nameof(CostProgram), resultFile];
+        await using var child = ChildProcess.Start("The cost measurement", assemblyFile, arguments, folder.Path, RuntimeSettings);
         var exitCode = await child.WaitForExitAsync(TestTimeout.LongWork);
         Assert.True(exitCode == 0, $"The operation after the last one in this table could not be measured:\n{child.Output}");
         return CostTable.Parse(await File.ReadAllLinesAsync(resultFile));
     }
 
-    private static int Main(string[] args)
-    {
-        if (args is not [var resultFile])
-        {
-            Console.Error.WriteLine("Run the tests with 'dotnet test'.");
-            return 2;
-        }
+    private static async Task<int> Main(string[] arguments) =>
+        arguments is [nameof(CostProgram), var resultFile] ? Measure(resultFile) : await ConsoleRunner.Run(arguments);
 
+    private static int Measure(string resultFile)
+    {
         try
         {
             File.WriteAllLines(resultFile, CostTable.Format(MeasureAll()));

@@ -27,7 +27,7 @@ public sealed class ExampleServers : IAsyncLifetime
     /// </summary>
     internal Dictionary<int, int> PortsWithTokens { get; } = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Cluster = Own(await TestCluster.StartAsync(5));
         Client = new DaprDynamoClient(Cluster.Http, LongTimeouts.Client with { BaseAddress = Cluster[1].Address });
@@ -58,7 +58,7 @@ public sealed class ExampleServers : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var server in _started)
         {

@@ -51,7 +51,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     /// <summary>A client that may use only <see cref="ShopPrefixes"/>.</summary>
     private DaprDynamoClient Shop { get; set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = PatientCluster.CreateOptions();
         options.Settings["ApiToken"] = ExampleServers.ApiToken;
@@ -69,7 +69,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
         Shop = CreateClient(ShopToken, LongTimeouts.ClientTimeoutMs);
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     /// <summary>Runs a block with all rights. If it registers services, their application must also start and reach the cluster.</summary>
     [Theory]

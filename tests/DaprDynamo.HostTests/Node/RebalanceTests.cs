@@ -21,7 +21,7 @@ public sealed class RebalanceTests : IAsyncLifetime
 
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Partitions"] = $"{Partitions}" });
         foreach (var number in Enumerable.Range(2, InitialMembers - 1))
@@ -30,7 +30,7 @@ public sealed class RebalanceTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Rebalance_balances_the_ring_as_planned_and_keeps_all_data()

@@ -10,9 +10,9 @@ public sealed class SafetyEndpointTests : IAsyncLifetime
 {
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(1);
+    public async ValueTask InitializeAsync() => _cluster = await TestCluster.StartAsync(1);
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Stop_only_check_has_the_same_stop_verdict_and_no_verdict_on_the_disk()

@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 

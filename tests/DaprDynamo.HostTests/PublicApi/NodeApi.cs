@@ -27,7 +27,7 @@ public sealed class NodeApi : IApiUnderTest, IAsyncLifetime
     public string Output() => _hosts?.Output(linesOfEach: 15) ?? _processes!.Output(linesOfEach: 15);
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (NativePrograms.Folder is null)
         {
@@ -40,7 +40,7 @@ public sealed class NodeApi : IApiUnderTest, IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await (_hosts?.DisposeAsync() ?? default);
         await (_processes?.DisposeAsync() ?? default);

@@ -4,7 +4,6 @@ using DaprDynamo.HostTests.PublicApi.OddRequests;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.TestKit.Wire;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 

@@ -1,5 +1,4 @@
 using Xunit;
-using Xunit.Abstractions;
 
 // Runs all contract tests against a node: one empty subclass per contract test class.
 namespace DaprDynamo.HostTests.PublicApi;

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using DaprDynamo.HostTests.PublicApi.OddRequests;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 

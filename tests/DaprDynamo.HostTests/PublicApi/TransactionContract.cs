@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 

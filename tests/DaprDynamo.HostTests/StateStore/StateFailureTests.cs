@@ -17,7 +17,7 @@ namespace DaprDynamo.HostTests.StateStore;
 /// <summary>What an application is told when requests between the state store and the nodes fail.</summary>
 [UnsupportedOSPlatform("windows")]
 [Collection(StateStoreFixture.Collection)]
-public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetime, IDisposable
+public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetime
 {
     private const string NoMajorityResult = $$"""{"status":503,"type":"{{ProblemTypes.NoMajority}}","detail":"the cause"}""";
     private const string NotFoundResult = $$"""{"status":404,"type":"{{ProblemTypes.NotFound}}"}""";
@@ -30,7 +30,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     // Handles the state store's requests of the key API. Its second argument sends the request to the node.
     private volatile Func<HttpRequestMessage, Func<Task<HttpResponseMessage>>, Task<HttpResponseMessage>> _intercept = (_, send) => send();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _store = await TestStateStore.StartAsync(_folder.Path, new InterceptingHandler(
             (request, send) => request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? send() : _intercept(request, send)));
@@ -269,13 +269,12 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
         Assert.True(!isAccepted || probes == 1, $"{probes} requests were sent.");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _sidecar.Dispose();
         await _store.DisposeAsync();
+        _folder.Dispose();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     private static bool IsBatch(HttpRequestMessage request) => request.Method == HttpMethod.Post;
 

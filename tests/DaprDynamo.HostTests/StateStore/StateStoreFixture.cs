@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.StateStore;
 
 /// <summary>Three nodes, and a state store whose component is initialized for them. Each test uses keys of its own.</summary>
-public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
+public sealed class StateStoreFixture : IAsyncLifetime
 {
     internal const string Collection = "state store";
 
@@ -30,7 +30,7 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
     internal DaprDynamoClient ClientOfNode(int number) =>
         new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[number].Address });
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (NativePrograms.Folder is null)
         {
@@ -48,16 +48,15 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
         await _packingSidecar.InitForWorkflowsAsync(NodeAddress, "packed");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _sidecar?.Dispose();
         _packingSidecar?.Dispose();
         await (_store?.DisposeAsync() ?? default);
         await (_nativeStore?.DisposeAsync() ?? default);
         await (_cluster?.DisposeAsync() ?? default);
+        _folder.Dispose();
     }
-
-    public void Dispose() => _folder.Dispose();
 }
 
 /// <summary>Lets the test classes of the state store share one cluster.</summary>

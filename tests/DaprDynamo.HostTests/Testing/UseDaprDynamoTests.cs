@@ -15,13 +15,13 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
     private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(new());
     private DaprDynamoTestCluster _cluster = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await PatientCluster.StartAsync(nodeCount: 1);
         _builder.Services.AddLongConnectTimeout().ConfigureAll<DaprDynamoClientOptions>(PatientCluster.SetTimeout);
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(true)]

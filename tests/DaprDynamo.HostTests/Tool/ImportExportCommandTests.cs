@@ -184,8 +184,8 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
 
         public string Address => _node!.Address.ToString();
 
-        public async Task InitializeAsync() => _node = await TestNode.StartAsync();
+        public async ValueTask InitializeAsync() => _node = await TestNode.StartAsync();
 
-        public async Task DisposeAsync() => await _node!.DisposeAsync();
+        public async ValueTask DisposeAsync() => await _node!.DisposeAsync();
     }
 }

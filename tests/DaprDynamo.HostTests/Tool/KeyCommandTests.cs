@@ -186,9 +186,9 @@ public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixt
 
         public string Address => _node!.Address.ToString();
 
-        public async Task InitializeAsync() => _node = await TestNode.StartAsync(
+        public async ValueTask InitializeAsync() => _node = await TestNode.StartAsync(
             new Dictionary<string, string?> { ["Dynamo:ApiToken"] = Token, ["Dynamo:ClusterToken"] = ClusterToken });
 
-        public async Task DisposeAsync() => await _node!.DisposeAsync();
+        public async ValueTask DisposeAsync() => await _node!.DisposeAsync();
     }
 }

@@ -21,7 +21,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     private Func<IResult?> _beforeRemoval = static () => null;
     private Action? _beforeMembers;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -47,7 +47,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Recovery_counts_the_losses_and_begins_with_the_member_that_blocks_the_ring()

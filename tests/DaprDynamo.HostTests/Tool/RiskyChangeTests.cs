@@ -23,12 +23,12 @@ public sealed class RiskyChangeTests : IAsyncLifetime
 
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await TestCluster.StartAsync(
         4,
         new Dictionary<string, string?> { ["Dynamo:Partitions"] = "16", ["Dynamo:DownAfterSeconds"] = "1", ["Dynamo:Zone"] = "a" },
         services => services.AddSingleton<RecordStoreFactory, SmallStores>());
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task Leave_that_will_not_fit_needs_force_and_can_then_be_cancelled()

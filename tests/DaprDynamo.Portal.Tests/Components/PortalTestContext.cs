@@ -29,7 +29,7 @@ namespace DaprDynamo.Portal.Tests.Components;
 /// <summary>
 /// The base class of component tests. It registers the portal's services with a fake three-node cluster and a user who has write access.
 /// </summary>
-public abstract class PortalTestContext : BunitContext, IAsyncLifetime
+public abstract class PortalTestContext : BunitContext
 {
     private readonly TempFolder _folder = new();
     private readonly IDisposable _storeSubscription;
@@ -122,26 +122,15 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private protected async Task<IEnumerable<string>> ReadAuditAsync() =>
         (await Audit.ReadLatestAsync(10)).Select(entry => $"{entry.Who}: {entry.What}: {entry.Outcome}");
 
-    Task IAsyncLifetime.InitializeAsync() => Task.CompletedTask;
-
-    async Task IAsyncLifetime.DisposeAsync()
+    protected override async ValueTask DisposeAsyncCore()
     {
         // If a handler throws after its first await, bUnit reports that only to a later wait, which a test may not have.
         var unhandled = Renderer.UnhandledException.IsCompleted ? await Renderer.UnhandledException : null;
 
-        // Dispose asynchronously, because some MudBlazor services support only asynchronous disposal.
-        await DisposeAsync();
+        await base.DisposeAsyncCore();
+        _storeSubscription.Dispose();
+        Publisher.Dispose();
+        _folder.Dispose();
         Assert.Null(unhandled);
-    }
-
-    protected override void Dispose(bool disposing)
-    {
-        base.Dispose(disposing);
-        if (disposing)
-        {
-            _storeSubscription.Dispose();
-            Publisher.Dispose();
-            _folder.Dispose();
-        }
     }
 }

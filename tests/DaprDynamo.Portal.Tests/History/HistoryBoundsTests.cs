@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.Portal.History;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.Portal.Tests.History;
 

@@ -10,7 +10,7 @@ using Xunit;
 namespace DaprDynamo.Portal.Tests.Hubs;
 
 /// <summary>Tests when the portal polls the nodes for the hub, and which of their events it takes.</summary>
-public sealed class KeyOperationPollerTests : IAsyncLifetime, IDisposable
+public sealed class KeyOperationPollerTests : IAsyncLifetime
 {
     private readonly SettableClock _clock = new();
     private readonly EventSourceNode _node = new();
@@ -29,12 +29,11 @@ public sealed class KeyOperationPollerTests : IAsyncLifetime, IDisposable
         _poller = new KeyOperationPoller(_subscriptions, _log, _cluster, _api);
     }
 
-    public async Task InitializeAsync() => _polls = await RunningPolls.StartAsync(_poller);
+    public async ValueTask InitializeAsync() => _polls = await RunningPolls.StartAsync(_poller);
 
-    public Task DisposeAsync() => _polls!.DisposeAsync().AsTask();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _polls!.DisposeAsync();
         _api.Dispose();
         _node.Dispose();
     }

@@ -5,7 +5,6 @@ using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.SimulationTests.Runs;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.SimulationTests.Backups;
 

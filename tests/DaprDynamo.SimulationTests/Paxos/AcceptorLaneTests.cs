@@ -20,9 +20,9 @@ public sealed class AcceptorLaneTests : IAsyncLifetime
 
     private bool IsDue => _lane.DueAt.HasPassed(_time);
 
-    public async Task InitializeAsync() => _host = await CreateAsync();
+    public async ValueTask InitializeAsync() => _host = await CreateAsync();
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public void Lone_request_leaves_at_once_and_later_ones_share_the_next_message()

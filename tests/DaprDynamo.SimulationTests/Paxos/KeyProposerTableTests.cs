@@ -13,13 +13,13 @@ public sealed class KeyProposerTableTests : IAsyncLifetime
     private ScriptedProposer _host = null!;
     private KeyProposerTable _table = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _host = await ScriptedProposer.CreateAsync();
         _table = new(_host, Limit, new(maxSizeBytes: 0));
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData(0)]

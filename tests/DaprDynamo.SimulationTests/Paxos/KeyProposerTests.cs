@@ -31,9 +31,9 @@ public sealed class KeyProposerTests : IAsyncLifetime
 
     private ScriptedProposer _key = null!;
 
-    public async Task InitializeAsync() => _key = await ScriptedProposer.CreateAsync();
+    public async ValueTask InitializeAsync() => _key = await ScriptedProposer.CreateAsync();
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public void First_write_is_acknowledged_when_all_accept_and_its_commit_is_deferred()

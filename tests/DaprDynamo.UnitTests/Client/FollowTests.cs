@@ -12,7 +12,7 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Client;
 
 /// <summary>Follows a scripted store, whose events the test sends itself. <c>FollowFaultTests</c> uses real nodes.</summary>
-public sealed class FollowTests : IAsyncLifetime, IDisposable
+public sealed class FollowTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentDictionary<string, string> _values = new(StringComparer.Ordinal);
@@ -32,15 +32,12 @@ public sealed class FollowTests : IAsyncLifetime, IDisposable
             .FollowAsync<int>("", _stopping.Token).GetAsyncEnumerator();
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
         await _items.DisposeAsync();
+        _stopping.Dispose();
     }
-
-    public void Dispose() => _stopping.Dispose();
 
     [Fact]
     public async Task Value_of_the_wrong_type_is_reported_for_its_key()

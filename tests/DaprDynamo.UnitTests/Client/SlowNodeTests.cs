@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Client;
 
 /// <summary>Hedged reads and background probes. The key's replicas are n2, then n3. The client runs on a fake clock.</summary>
-public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
+public sealed class SlowNodeTests : IAsyncLifetime
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
@@ -19,7 +19,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
         _client = new(
             new HttpClient(_nodes) { Timeout = Timeout.InfiniteTimeSpan }, new() { Nodes = ["http://n1"], TimeoutMs = 600_000 }, _time);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await ReadUntilRoutedToAsync("n2");
 
@@ -31,9 +31,11 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
         await ReadUntilRoutedToAsync("n2");
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _nodes.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _nodes.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Fact]
     public async Task Read_from_a_frozen_node_is_hedged_and_the_node_is_then_avoided()

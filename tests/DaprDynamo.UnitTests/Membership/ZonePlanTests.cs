@@ -2,7 +2,6 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.TestKit;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.UnitTests.Membership;
 

@@ -1,6 +1,5 @@
 using DaprDynamo.Core.Ring;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.UnitTests.Ring;
 

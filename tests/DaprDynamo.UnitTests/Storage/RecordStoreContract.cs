@@ -25,12 +25,13 @@ public abstract class RecordStoreContract : IAsyncLifetime
     {
     }
 
-    public async Task InitializeAsync() => _store = await OpenAsync(new PartitionSpace(8));
+    public async ValueTask InitializeAsync() => _store = await OpenAsync(new PartitionSpace(8));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Store.DisposeAsync();
         CleanUp();
+        GC.SuppressFinalize(this);
     }
 
     [Fact]

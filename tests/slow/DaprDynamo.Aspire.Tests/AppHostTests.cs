@@ -124,7 +124,7 @@ public sealed class AppHostTests : IDisposable
             .First(entry => entry.Key == "dcpclipath").Value;
         if (!File.Exists(path))
         {
-            throw new InvalidOperationException($"{Needs.SkipMessagePrefix}Aspire's orchestrator was not found at {path}.");
+            throw Needs.Missing($"Aspire's orchestrator was not found at {path}.");
         }
     }
 

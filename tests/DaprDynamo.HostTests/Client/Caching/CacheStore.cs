@@ -56,11 +56,11 @@ public sealed class CacheStore : IAsyncLifetime
             () => $"The node's cluster time has not advanced. It is {node.ClusterTimeMs} at {Now.ToUnixTimeMilliseconds()}.");
     }
 
-    public async Task InitializeAsync() => _node = await TestNode.StartAsync(
+    public async ValueTask InitializeAsync() => _node = await TestNode.StartAsync(
         new Dictionary<string, string?> { ["Dynamo:HeartbeatIntervalMs"] = "100" },
         services => services.AddSingleton<TimeProvider>(_clock));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var application in _applications)
         {

@@ -19,7 +19,7 @@ public sealed class ScopedCluster : IAsyncLifetime
 
     internal string Log => $"{Node.Output(1000)}\n{_portal.Output(1000)}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Node = await TestNode.StartAsync(new Dictionary<string, string?>
         {
@@ -46,7 +46,7 @@ public sealed class ScopedCluster : IAsyncLifetime
         await _portal.WaitUntilReadyAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _clients.ForEach(client => client.Dispose());
         await _portal.DisposeAsync();

@@ -27,7 +27,7 @@ public sealed class ContractNodes : IAsyncLifetime
 
     public static string NewPrefix() => $"{Guid.NewGuid():N}-";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _healthy = await TestCluster.StartAsync(1);
         _degraded = await TestCluster.StartAsync(
@@ -46,7 +46,7 @@ public sealed class ContractNodes : IAsyncLifetime
         await _bareMajority.StopAsync("node-3");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _healthy.DisposeAsync();
         await _degraded.DisposeAsync();

@@ -21,7 +21,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     private JsonNode _served = null!;
     private OpenApiDocument _strict = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _served = (await nodes.Healthy.CallAsync($"GET {ApiDocs.DocumentPath}")).Json;
 
@@ -36,7 +36,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         _strict = await OpenApiDocument.FromJsonAsync(strict.ToJsonString());
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>
     /// Guards against XML comment markup in the OpenAPI descriptions: ASP.NET Core renders a cref as a C# declaration, and leaves XML

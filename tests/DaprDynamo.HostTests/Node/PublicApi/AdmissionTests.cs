@@ -24,7 +24,7 @@ public sealed class AdmissionTests : IAsyncLifetime
     private TaskCompletionSource? _gate;
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await TestCluster.StartAsync(
         nodes: 2,
         new Dictionary<string, string?>
         {
@@ -36,7 +36,7 @@ public sealed class AdmissionTests : IAsyncLifetime
         },
         services => services.AddSingleton<IReplicaTransport>(provider => new GatedLinks(this, provider.GetRequiredService<PeerLinks>())));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _gate?.TrySetResult();
         _clients.ForEach(client => client.Dispose());

@@ -22,14 +22,14 @@ public sealed class PointerRenewalTests : IAsyncLifetime
     private DaprDynamoClient _client = null!;
     private string _etag = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IOperationObserver>(_hook));
         _client = new(_node.Http, LongTimeouts.Client with { BaseAddress = _node.Address });
         _etag = (await WriteAsync()).ETag!;
     }
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -223,8 +223,8 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     {
         internal TestCluster Cluster { get; private set; } = default!;
 
-        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(3);
+        public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(3);
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }
 }

@@ -35,7 +35,7 @@ public sealed class AccessFixture : IAsyncLifetime
 
     internal Caller this[string name] => Callers.Single(caller => caller.Name == name);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Node = await TestNode.StartAsync(new Dictionary<string, string?> { ["AllowedOrigins"] = AllowedOrigin });
         _hosts.Add(Node);
@@ -68,7 +68,7 @@ public sealed class AccessFixture : IAsyncLifetime
         ];
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Http.Dispose();
         foreach (var host in Enumerable.Reverse(_hosts))

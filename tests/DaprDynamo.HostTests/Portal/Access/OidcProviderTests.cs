@@ -15,9 +15,9 @@ public sealed class OidcProviderTests : IAsyncLifetime
 
     private ScriptedIdentityProvider _provider = null!;
 
-    public async Task InitializeAsync() => _provider = await ScriptedIdentityProvider.StartAsync();
+    public async ValueTask InitializeAsync() => _provider = await ScriptedIdentityProvider.StartAsync();
 
-    public async Task DisposeAsync() => await _provider.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _provider.DisposeAsync();
 
     [Fact]
     public async Task UserInfo_is_requested_only_for_what_the_ID_token_lacks()

@@ -57,7 +57,7 @@ public sealed class TestIdentityProvider : IAsyncLifetime
         "--Portal:Oidc:Viewers:0=developers", "--Portal:Oidc:Monitors:0=noc", "--Portal:Oidc:TimeoutMs=600000",
     ];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -70,7 +70,7 @@ public sealed class TestIdentityProvider : IAsyncLifetime
         await _host.StartAsync();
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _host.DisposeAsync();
 
     /// <summary>Follows the redirects of a single sign-on as a browser would, and returns the location of the last one.</summary>
     internal static async Task<string> SignInAsync(PortalUnderTest portal, string user, string returnUrl = "/cluster")

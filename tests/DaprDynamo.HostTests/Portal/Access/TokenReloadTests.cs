@@ -10,7 +10,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>How a running portal follows edits of its own tokens, and of the nodes' clients.</summary>
-public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
+public sealed class TokenReloadTests : IAsyncLifetime
 {
     private readonly SecretsFolder _secrets = new(
         ("Dynamo__ApiToken", "api"), ("Dynamo__Clients__cart__Tokens__0", "cart"), ("Dynamo__Clients__cart__Write__0", "*"),
@@ -19,20 +19,19 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     private TestNode _node = null!;
     private TestPortal? _portal;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await TestNode.StartAsync(
             new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path, ["Dynamo:AllowAnonymous"] = "true" });
         await _node.WaitUntilReadyAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await (_portal?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _node.DisposeAsync();
+        _secrets.Dispose();
     }
-
-    public void Dispose() => _secrets.Dispose();
 
     [Fact]
     [Trait("Tier", "Second")]

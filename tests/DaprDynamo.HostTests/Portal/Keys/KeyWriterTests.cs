@@ -18,9 +18,9 @@ public sealed class KeyWriterTests(TransferFixture fixture) : IClassFixture<Tran
 
     private string New => _prefix + "new";
 
-    public async Task InitializeAsync() => _writer = fixture.CreateWriter(await fixture.SignInAsync(TransferFixture.OperatorToken));
+    public async ValueTask InitializeAsync() => _writer = fixture.CreateWriter(await fixture.SignInAsync(TransferFixture.OperatorToken));
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Rename_during_transfers_keeps_the_total()

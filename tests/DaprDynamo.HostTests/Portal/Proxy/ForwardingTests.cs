@@ -18,7 +18,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     private ScriptedNode? _node;
     private PortalUnderTest? _portal;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await ScriptedNode.StartAsync(async context =>
         {
@@ -33,7 +33,7 @@ public sealed class ForwardingTests : IAsyncLifetime
             $"--Portal:Nodes:1={_node.Address}", "--Portal:ApiToken=of-the-nodes", "--Portal:AllowAnonymous=true");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _portal!.DisposeAsync();
         await _node!.DisposeAsync();

@@ -120,7 +120,7 @@ public sealed class UnresponsiveNodeTests(UnresponsiveNodeTests.ThreeOfFiveNodes
 
         internal TestPortal Portal { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Cluster = await TestCluster.StartAsync(5, new Dictionary<string, string?> { ["Dynamo:SloppyQuorum"] = "false" });
             await Cluster.StopAsync("node-4");
@@ -131,7 +131,7 @@ public sealed class UnresponsiveNodeTests(UnresponsiveNodeTests.ThreeOfFiveNodes
                 () => Cluster.Nodes.Values.All(node => StoppedIds.All(RunningNodeOf(node).Node.Admin.IsSuspect)), () => Cluster.Output(20));
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await Portal.DisposeAsync();
             await Cluster.DisposeAsync();

@@ -24,7 +24,7 @@ namespace DaprDynamo.HostTests.Portal.Rights;
 /// Gives two teams marked keys and values, and searches everything that a portal serves for the marks. Each test first uses a token with
 /// all rights, which shows that the search finds both marks, and fills the history and the audit log.
 /// </summary>
-public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
+public sealed partial class TeamPortalTests : IAsyncLifetime
 {
     private const string Own = "OWNMARK";
     private const string Foreign = "FOREIGNMARK";
@@ -93,21 +93,17 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
         ((IEndpointRouteBuilder)Portal.Host).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
             .Where(endpoint => endpoint.Metadata.GetMetadata<StaticAssetDescriptor>() is null);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         GrantCart("cart/");
         await StartNodeAsync();
         await LoseRecordsAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await StopPortalAsync();
         await _node.DisposeAsync();
-    }
-
-    public void Dispose()
-    {
         _http.Dispose();
         _nodeFolder.Dispose();
         _portalFolder.Dispose();

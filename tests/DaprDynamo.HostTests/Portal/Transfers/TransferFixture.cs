@@ -24,14 +24,14 @@ public sealed class TransferFixture : IAsyncLifetime
 
     internal IDaprDynamoClient Client => Get<PortalKeys>().Client;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await TestNode.StartAsync();
         Portal = await PortalUnderTest.StartAsync(
             $"--Portal:Nodes:0={_node.Address}", $"--Portal:Token={OperatorToken}", $"--Portal:ViewerToken={ViewerToken}");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Portal.DisposeAsync();
         await _node.DisposeAsync();

@@ -45,7 +45,7 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
     private bool HasLeft => Requests.Any(request => request.Method == HttpMethods.Delete
         || request.Path.EndsWith("/leave", StringComparison.Ordinal) || request.Path.EndsWith("/remove", StringComparison.Ordinal));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IStartupFilter>(this));
         _node.Http.DefaultRequestHeaders.Add(TestHeader, "true");
@@ -59,7 +59,7 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         await Client.CreateAsync("one:1", 1);
     }
 
-    public async Task DisposeAsync() => await _node.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _node.DisposeAsync();
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {

@@ -8,7 +8,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage.Log;
 
 /// <summary>Tests how a store recovers from the write-ahead logs that a killed process left behind.</summary>
-public sealed class LogRecoveryTests : IAsyncLifetime, IDisposable
+public sealed class LogRecoveryTests : IAsyncLifetime
 {
     private const int Batches = 10;
     private static readonly CancellationToken None = CancellationToken.None;
@@ -19,7 +19,7 @@ public sealed class LogRecoveryTests : IAsyncLifetime, IDisposable
 
     private StoreFolder Killed => _killed ?? throw new InvalidOperationException("The test has not been initialized.");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await using var store = await OpenAsync(_folder);
         for (var i = 0; i < Batches; i++)
@@ -34,12 +34,11 @@ public sealed class LogRecoveryTests : IAsyncLifetime, IDisposable
         _killed = _folder.CopyAfterKill();
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _folder.Dispose();
         _killed?.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Packaging;
 
 /// <summary>Publishes the tool together with the .NET runtime for Windows, and runs it in a Wine prefix of its own.</summary>
-public sealed class WineFixture : IAsyncLifetime, IDisposable
+public sealed class WineFixture : IAsyncDisposable
 {
     private const string Project = "DaprDynamo.LocalCluster";
 
@@ -15,8 +15,6 @@ public sealed class WineFixture : IAsyncLifetime, IDisposable
 
     /// <summary>Returns the path under which a Windows program finds a file of this machine.</summary>
     internal static string ToWindowsPath(string path) => "Z:" + path.Replace('/', '\\');
-
-    public Task InitializeAsync() => Task.CompletedTask;
 
     /// <summary>Starts the tool. The first call publishes it, and creates the prefix.</summary>
     /// <param name="script">A bash command in which <c>"$@"</c> stands for the tool and its arguments.</param>
@@ -34,15 +32,15 @@ public sealed class WineFixture : IAsyncLifetime, IDisposable
         Path.Combine(Prefix, "drive_c", "users"), pattern,
         new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint });
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (Directory.Exists(Prefix))
         {
             await RunShellAsync("wineserver --kill; wineserver --wait");
         }
-    }
 
-    public void Dispose() => _folder.Dispose();
+        _folder.Dispose();
+    }
 
     private async Task<string> PrepareAsync()
     {

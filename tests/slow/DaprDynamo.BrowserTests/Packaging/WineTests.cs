@@ -19,7 +19,7 @@ namespace DaprDynamo.BrowserTests.Packaging;
 [Collection(Artifact.Collection)]
 [SupportedOSPlatform("linux")]
 public sealed class WineTests(WineFixture wine, BrowserFixture browser)
-    : IClassFixture<WineFixture>, IClassFixture<BrowserFixture>, IAsyncLifetime, IDisposable
+    : IClassFixture<WineFixture>, IClassFixture<BrowserFixture>, IAsyncDisposable
 {
     private const string DataFolder = "Zoë's data #1";
 
@@ -218,18 +218,13 @@ public sealed class WineTests(WineFixture wine, BrowserFixture browser)
         await Artifact.WaitUntilReadyAsync(node, UrlOf(1));
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var cluster in _clusters)
         {
             await cluster.DisposeAsync();
         }
-    }
 
-    public void Dispose()
-    {
         _http.Dispose();
         _folder.Dispose();
     }

@@ -12,7 +12,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 /// Tests typing into every input over a slow network, where the server's response to a keystroke arrives after later keystrokes.
 /// </summary>
 [Collection(PortalFixture.Name)]
-public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncDisposable
+public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
 {
     private const int RoundTripMs = 500;
 
@@ -238,10 +238,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         await Expect(tab.Field("Type node-3 to confirm")).ToHaveValueAsync("node-3");
         tab.AssertNoErrors();
     }
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
     {

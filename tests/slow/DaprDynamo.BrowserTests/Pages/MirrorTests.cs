@@ -4,7 +4,6 @@ using DaprDynamo.Client;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.BrowserTests.Pages;
 

@@ -229,7 +229,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
 
     private static async Task VisitAllAsync(Tab tab)
     {
-        foreach (var (path, title) in ShellTests.Pages.Select(page => ((string)page[0], (string)page[1])))
+        foreach (var (path, title) in ShellTests.Pages.Select(page => page.Data))
         {
             await tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })
                 .GetByRole(AriaRole.Link, new() { Name = title, Exact = true })

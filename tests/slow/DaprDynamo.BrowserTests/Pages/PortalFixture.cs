@@ -22,7 +22,7 @@ public sealed class PortalFixture : IAsyncLifetime
 
     public PortalProcess Portal => _portal!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // Start no cluster if Chromium is missing, because all tests of the collection are then skipped.
         if (Programs.Chromium is null)
@@ -74,7 +74,7 @@ public sealed class PortalFixture : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Browser.DisposeAsync();
         foreach (var portal in new[] { _portal, _portalWithTokens }.OfType<PortalProcess>())

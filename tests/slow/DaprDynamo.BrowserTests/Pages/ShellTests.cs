@@ -119,7 +119,7 @@ public sealed class ShellTests(PortalFixture portal)
             await tab.Page.EvaluateAsync<string>(
                 "() => document.querySelector('a[href], button, input, select, [tabindex=\"0\"]').textContent"));
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).FocusAsync();
-        foreach (var (_, title) in Pages.Skip(1).Select(page => ((string)page[0], (string)page[1])))
+        foreach (var (_, title) in Pages.Skip(1).Select(page => page.Data))
         {
             await tab.Page.Keyboard.PressAsync("Tab");
             await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = title, Exact = true })).ToBeFocusedAsync();

@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Follows the walkthrough of <c>backup.md</c> with the real tool, and compares each output with the one on the page.</summary>
-public sealed class BackupPageTests : IAsyncLifetime, IDisposable
+public sealed class BackupPageTests : IAsyncDisposable
 {
     private const string Start = "daprdynamo start ";
 
@@ -42,11 +42,11 @@ public sealed class BackupPageTests : IAsyncLifetime, IDisposable
         }
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync() => await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _folder.Dispose();
+    }
 
     /// <summary>Runs one command of the page. The only change is the port of the cluster, which must be a free one.</summary>
     private async Task RunAsync(string command, string[] statedOutput)

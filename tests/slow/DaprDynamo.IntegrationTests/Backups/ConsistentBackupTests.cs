@@ -7,7 +7,6 @@ using DaprDynamo.Tool.Clients;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Backups;
 

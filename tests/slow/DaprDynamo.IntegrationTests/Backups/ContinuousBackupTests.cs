@@ -7,7 +7,6 @@ using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Output;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Backups;
 

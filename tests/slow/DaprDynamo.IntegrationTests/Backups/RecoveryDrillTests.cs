@@ -12,7 +12,7 @@ namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Loses whole clusters of real processes, and recovers them from S3 with the commands of <c>backup.md</c>.</summary>
 [Trait("Check", "Release")]
-public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
+public sealed partial class RecoveryDrillTests : IAsyncDisposable
 {
     private const string Prefix = "shop/";
 
@@ -141,11 +141,7 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
         Assert.Equal("7", (await shell.RunAsync("daprdynamo get cart")).Trim());
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => _s3.DisposeAsync();
-
-    public void Dispose() => _s3.Dispose();
+    public ValueTask DisposeAsync() => _s3.DisposeAsync();
 
     private static DaprDynamoClient ClientOf(NodeCluster cluster) =>
         new(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster.Nodes[1].Address });

@@ -8,7 +8,7 @@ namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Tests which requests the tool sends to SeaweedFS, and what it does if they fail.</summary>
 public sealed class S3RequestTests(SeaweedServer s3, InterruptionTests.OneNode node)
-    : IClassFixture<SeaweedServer>, IClassFixture<InterruptionTests.OneNode>, IAsyncLifetime, IDisposable
+    : IClassFixture<SeaweedServer>, IClassFixture<InterruptionTests.OneNode>, IAsyncDisposable
 {
     // The prefix of both the test's keys and its objects.
     private readonly string _prefix = NewPrefix();
@@ -125,11 +125,11 @@ public sealed class S3RequestTests(SeaweedServer s3, InterruptionTests.OneNode n
         Assert.Equal((1, files), (verified.GetProperty("keys").GetInt32(), verified.GetProperty("moments").GetArrayLength()));
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync() => await (_proxy?.DisposeAsync() ?? ValueTask.CompletedTask);
-
-    public void Dispose() => _tool.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await (_proxy?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _tool.Dispose();
+    }
 
     private async Task<S3Proxy> StartAsync()
     {

@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>SeaweedFS as an S3 server on loopback, with one bucket. It starts on first use, so that its absence skips a test.</summary>
-public sealed class SeaweedServer : IAsyncLifetime, IDisposable
+public sealed class SeaweedServer : IAsyncDisposable
 {
     internal const string Bucket = "backups";
 
@@ -35,12 +35,9 @@ public sealed class SeaweedServer : IAsyncLifetime, IDisposable
 
     internal AmazonS3Client Client { get; private set; } = null!;
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync() => await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
         Client?.Dispose();
         _folder.Dispose();
     }

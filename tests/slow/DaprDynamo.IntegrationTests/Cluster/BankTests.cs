@@ -3,7 +3,6 @@ using DaprDynamo.Client;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

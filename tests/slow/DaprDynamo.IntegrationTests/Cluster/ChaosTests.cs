@@ -4,7 +4,6 @@ using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

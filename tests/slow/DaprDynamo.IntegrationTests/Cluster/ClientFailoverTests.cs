@@ -1,6 +1,5 @@
 using DaprDynamo.Client;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

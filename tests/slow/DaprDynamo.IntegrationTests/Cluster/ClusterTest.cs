@@ -1,7 +1,6 @@
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 
@@ -69,12 +68,13 @@ public abstract class ClusterTest(FiveNodes nodes, ITestOutputHelper output) : I
     protected Task ThrottleAsync() => _isRestarting ? Task.Delay(ThrottleDelay) : Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => nodes.StartAllAsync();
+    public async ValueTask InitializeAsync() => await nodes.StartAllAsync();
 
     /// <inheritdoc/>
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         output.WriteLine(nodes.Output(linesOfEach: 40));
-        return Task.CompletedTask;
+        GC.SuppressFinalize(this);
+        return ValueTask.CompletedTask;
     }
 }

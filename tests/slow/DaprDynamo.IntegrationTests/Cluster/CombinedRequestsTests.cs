@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

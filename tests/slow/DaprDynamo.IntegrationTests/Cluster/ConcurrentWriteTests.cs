@@ -1,6 +1,5 @@
 using DaprDynamo.HostTests.PublicApi;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

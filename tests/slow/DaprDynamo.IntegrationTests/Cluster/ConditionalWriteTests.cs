@@ -3,7 +3,6 @@ using DaprDynamo.Client;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

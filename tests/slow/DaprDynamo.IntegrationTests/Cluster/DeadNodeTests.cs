@@ -1,7 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.HostTests.PublicApi;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

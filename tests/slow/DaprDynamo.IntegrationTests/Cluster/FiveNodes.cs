@@ -73,7 +73,7 @@ public class FiveNodes : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // Start the cluster only if the tests can run: xUnit creates a collection's fixture even if all its tests are skipped.
         if (!IsDapr || Programs.Consul is not null)
@@ -90,12 +90,14 @@ public class FiveNodes : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_cluster is not null)
         {
             await _cluster.DisposeAsync();
         }
+
+        GC.SuppressFinalize(this);
     }
 
     [CollectionDefinition(Name)]

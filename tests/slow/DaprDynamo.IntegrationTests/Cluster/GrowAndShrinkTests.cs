@@ -4,7 +4,6 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

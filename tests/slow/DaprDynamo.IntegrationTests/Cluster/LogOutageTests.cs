@@ -3,7 +3,6 @@ using System.Net;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

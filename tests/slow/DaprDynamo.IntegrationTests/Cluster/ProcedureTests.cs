@@ -2,7 +2,6 @@ using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

@@ -3,7 +3,6 @@ using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.IntegrationTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

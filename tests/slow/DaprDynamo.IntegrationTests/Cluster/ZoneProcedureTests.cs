@@ -4,7 +4,6 @@ using DaprDynamo.HostTests.Tool;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Clients;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 

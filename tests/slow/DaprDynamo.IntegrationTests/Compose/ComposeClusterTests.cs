@@ -6,7 +6,6 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Compose;
 
@@ -15,7 +14,7 @@ namespace DaprDynamo.IntegrationTests.Compose;
 /// throughout. If <c>DAPRD_PATH</c> and <c>SENTRY_PATH</c> are set, the real Dapr programs replace the fake sidecar. If
 /// <c>PROMETHEUS_PATH</c> is set, Prometheus runs too.
 /// </summary>
-public sealed class ComposeClusterTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class ComposeClusterTests(ITestOutputHelper output) : IAsyncDisposable
 {
     /// <summary>
     /// The Accept header of Prometheus 3. This format permits dots in metric names, but the alert rules and the dashboard need names with
@@ -33,10 +32,7 @@ public sealed class ComposeClusterTests(ITestOutputHelper output) : IAsyncLifeti
     private string ApiToken => _hosts[0].Setting("node", "Dynamo__ApiToken");
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_hosts.Select(host => host.DisposeAsync().AsTask()));
         await Task.WhenAll(_namespaces.Select(network => network.DisposeAsync().AsTask()));

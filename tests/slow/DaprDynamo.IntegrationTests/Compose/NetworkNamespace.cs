@@ -41,7 +41,7 @@ internal sealed class NetworkNamespace : IAsyncDisposable
         if (holder.HasExited)
         {
             await holder.DisposeAsync();
-            throw new InvalidOperationException($"{Needs.SkipMessagePrefix}Only root may create network namespaces: {holder.Output}");
+            throw Needs.Missing($"Only root may create network namespaces: {holder.Output}");
         }
 
         return new NetworkNamespace(holder, holder.Output.ToString());

@@ -13,7 +13,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Dapr;
 
 /// <summary>Checks the Grafana dashboard and the Prometheus alerts against the metrics that a real node exports.</summary>
-public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposable
+public sealed partial class ObservabilityFilesTests : IAsyncLifetime
 {
     private static readonly string Folder = Path.Combine(Programs.RepositoryRoot, "dapr", "observability");
     private static readonly string Alerts = Path.Combine(Folder, "prometheus-alerts.yaml");
@@ -25,7 +25,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposabl
     private readonly TempFolder _certificates = new();
     private TestCluster? _cluster;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(1);
         await _cluster.JoinAsync(ObservedNode, new Dictionary<string, string?>
@@ -43,9 +43,11 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposabl
         await Poll.UntilAsync(() => hotSpots.Read().Callers.Total > 0, () => "The request was not counted.");
     }
 
-    public async Task DisposeAsync() => await _cluster!.DisposeAsync();
-
-    public void Dispose() => _certificates.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster!.DisposeAsync();
+        _certificates.Dispose();
+    }
 
     [Fact]
     public async Task Dashboard_and_alerts_use_existing_metrics()

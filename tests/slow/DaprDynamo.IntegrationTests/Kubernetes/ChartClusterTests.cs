@@ -17,10 +17,10 @@ public sealed class ChartClusterTests : IAsyncLifetime
     private PodProcesses _processes = null!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => _processes = await PodProcesses.PrepareAsync();
+    public async ValueTask InitializeAsync() => _processes = await PodProcesses.PrepareAsync();
 
     /// <inheritdoc/>
-    public async Task DisposeAsync() => await _processes.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _processes.DisposeAsync();
 
     [Fact]
     public async Task Pods_form_one_cluster_and_a_pod_with_a_lost_volume_rejoins_it()

@@ -35,8 +35,7 @@ internal sealed class PodProcesses : IAsyncDisposable
         Needs.Linux("it uses mount namespaces");
         if (Programs.Find("unshare") is null)
         {
-            throw new InvalidOperationException(
-                $"{Needs.SkipMessagePrefix}A private /etc/hosts needs 'unshare', which is not on the path.");
+            throw Needs.Missing("A private /etc/hosts needs 'unshare', which is not on the path.");
         }
 
         var processes = new PodProcesses();
@@ -48,8 +47,7 @@ internal sealed class PodProcesses : IAsyncDisposable
         }
 
         await processes.DisposeAsync();
-        throw new InvalidOperationException(
-            $"{Needs.SkipMessagePrefix}This machine does not permit a private /etc/hosts: {attempt.Output}");
+        throw Needs.Missing($"This machine does not permit a private /etc/hosts: {attempt.Output}");
     }
 
     /// <summary>Allocates a loopback address for a pod.</summary>

@@ -3,7 +3,6 @@ using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Portal;
 

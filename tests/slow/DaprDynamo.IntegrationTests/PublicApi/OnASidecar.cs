@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 // Runs the contract tests through two Dapr sidecars, except those that sidecars break: a sidecar decodes and normalizes paths, so unusual
 // keys need base64url, and it replaces the caller's trace context with its own.

@@ -1,6 +1,5 @@
 using DaprDynamo.HostTests.PublicApi;
 using Xunit;
-using Xunit.Abstractions;
 
 // Runs all contract tests against the portal's proxy: one empty subclass per contract test class.
 namespace DaprDynamo.IntegrationTests.PublicApi;

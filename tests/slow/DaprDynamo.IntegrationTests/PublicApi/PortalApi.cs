@@ -24,7 +24,7 @@ public sealed class PortalApi : IApiUnderTest, IAsyncLifetime
     public string Output() => Cluster.Output(linesOfEach: 15) + _portal?.Output(15);
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(5);
         _portal = await TestPortal.StartAsync([$"--Portal:Nodes:0=node-1={_cluster[1].Address}"]);
@@ -32,7 +32,7 @@ public sealed class PortalApi : IApiUnderTest, IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_portal is not null)
         {

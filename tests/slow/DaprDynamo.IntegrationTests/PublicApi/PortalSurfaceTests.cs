@@ -5,7 +5,6 @@ using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.Portal.Live;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.PublicApi;
 

@@ -39,7 +39,7 @@ public sealed class SidecarApi : IApiUnderTest, IAsyncLifetime
     public string Output() => _cluster?.Output(linesOfEach: 15) ?? "";
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (Programs.Consul is not null)
         {
@@ -56,7 +56,7 @@ public sealed class SidecarApi : IApiUnderTest, IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_cluster is not null)
         {

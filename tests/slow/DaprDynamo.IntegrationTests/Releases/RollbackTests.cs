@@ -4,7 +4,6 @@ using DaprDynamo.IntegrationTests.Cluster;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 

@@ -1,7 +1,6 @@
 using DaprDynamo.Simulation.Batches;
 using DaprDynamo.Simulation.Runs;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Simulation;
 

@@ -2,7 +2,6 @@ using DaprDynamo.HostTests.Tool;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Clients;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.StateStore;
 
@@ -62,16 +61,9 @@ public sealed class DaprBackupTests(ITestOutputHelper output) : IDisposable
 
     private async Task OnNewClusterAsync(Func<DaprStateFixture, Task> run)
     {
-        using var dapr = new DaprStateFixture();
-        try
-        {
-            await dapr.InitializeAsync();
-            _tool.Environment[ClusterConnectionSettings.AddressVariable] = dapr.Cluster.Nodes[0].Address.ToString();
-            await run(dapr);
-        }
-        finally
-        {
-            await dapr.DisposeAsync();
-        }
+        await using var dapr = new DaprStateFixture();
+        await dapr.InitializeAsync();
+        _tool.Environment[ClusterConnectionSettings.AddressVariable] = dapr.Cluster.Nodes[0].Address.ToString();
+        await run(dapr);
     }
 }

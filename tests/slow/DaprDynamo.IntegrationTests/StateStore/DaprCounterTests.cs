@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Dapr;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.StateStore;
 

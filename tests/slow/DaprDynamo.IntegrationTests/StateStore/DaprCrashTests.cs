@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.StateStore;
 

@@ -60,17 +60,10 @@ public sealed class DaprRestoreTests : IDisposable
 
     private async Task OnNewClusterAsync(Func<DaprStateFixture, Task> run)
     {
-        using var dapr = new DaprStateFixture();
-        try
-        {
-            await dapr.InitializeAsync();
-            _shell.Select(dapr.Cluster.Nodes[0].Address);
-            await run(dapr);
-        }
-        finally
-        {
-            await dapr.DisposeAsync();
-        }
+        await using var dapr = new DaprStateFixture();
+        await dapr.InitializeAsync();
+        _shell.Select(dapr.Cluster.Nodes[0].Address);
+        await run(dapr);
     }
 
     private async Task BackUpRunningWorkflowsAsync()

@@ -1,7 +1,6 @@
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
-using Xunit.Abstractions;
 using static DaprDynamo.IntegrationTests.StateStore.WorkflowApi;
 
 namespace DaprDynamo.IntegrationTests.StateStore;

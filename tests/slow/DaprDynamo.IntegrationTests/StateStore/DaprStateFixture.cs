@@ -11,7 +11,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 /// Three durable nodes that require a token, the state store, and a real sidecar that reads the token from a secret store. The sidecar
 /// loads the repository's component file. Without <c>daprd</c>, nothing is started and the tests are skipped.
 /// </summary>
-public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
+public sealed class DaprStateFixture : IAsyncLifetime
 {
     internal const string Token = "state-token";
 
@@ -27,15 +27,19 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         """;
 
     private readonly TempFolder _sockets = new();
+    private readonly HttpClient _http = new() { Timeout = TestTimeout.Max };
+    private NodeCluster? _cluster;
     private ChildProcess? _stateStore;
+    private StateSidecar? _sidecar;
+    private DaprClient? _dapr;
 
-    internal NodeCluster Cluster { get; private set; } = null!;
+    internal NodeCluster Cluster => Started(_cluster);
 
-    internal StateSidecar Sidecar { get; private set; } = null!;
+    internal StateSidecar Sidecar => Started(_sidecar);
 
-    internal DaprClient Dapr { get; private set; } = null!;
+    internal DaprClient Dapr => Started(_dapr);
 
-    internal HttpClient Http { get; } = new() { Timeout = TestTimeout.Max };
+    internal HttpClient Http => Started(_http);
 
     /// <summary>A client of the second node, because tests kill the first.</summary>
     internal DaprDynamoClient Client =>
@@ -51,11 +55,15 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
 
     internal IStateApi Api(string protocol) => protocol == "HTTP" ? new HttpStateApi(Http) : new SdkStateApi(Dapr);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
-        Needs.Daprd();
-        Needs.Unix("Dapr's pluggable components use Unix sockets");
-        Cluster = await NodeCluster.StartAsync(new()
+        // A fixture cannot skip its tests, so they skip themselves when they first use it.
+        if (Programs.Daprd is null || OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        _cluster = await NodeCluster.StartAsync(new()
         {
             MoreArguments =
             [
@@ -64,9 +72,9 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
             ],
         });
         _stateStore = await StateStoreProcess.StartAsync(_sockets.Path);
-        Sidecar = await StartSidecarAsync(Cluster.Nodes[0].Address);
+        _sidecar = await StartSidecarAsync(Cluster.Nodes[0].Address);
         Http.BaseAddress = Sidecar.HttpAddress;
-        Dapr = new DaprClientBuilder().UseGrpcEndpoint(Sidecar.GrpcAddress.ToString()).Build();
+        _dapr = new DaprClientBuilder().UseGrpcEndpoint(Sidecar.GrpcAddress.ToString()).Build();
     }
 
     /// <summary>Starts a sidecar whose component names the given node and the cluster's second node.</summary>
@@ -134,18 +142,15 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         _stateStore = await StateStoreProcess.StartAsync(_sockets.Path);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        foreach (var started in new IAsyncDisposable?[] { Sidecar, _stateStore, Cluster }.OfType<IAsyncDisposable>())
+        foreach (var started in new IAsyncDisposable?[] { _sidecar, _stateStore, _cluster }.OfType<IAsyncDisposable>())
         {
             await started.DisposeAsync();
         }
-    }
 
-    public void Dispose()
-    {
-        Dapr?.Dispose();
-        Http.Dispose();
+        _dapr?.Dispose();
+        _http.Dispose();
         _sockets.Dispose();
     }
 
@@ -156,5 +161,13 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         var component = shipped.Replace("http://127.0.0.1:5081,http://127.0.0.1:5082", $"{node},{Cluster.Nodes[1].Address}");
         Assert.NotEqual(shipped, component);
         return component;
+    }
+
+    private static T Started<T>(T? part)
+        where T : class
+    {
+        Needs.Daprd();
+        Needs.Unix("Dapr's pluggable components use Unix sockets");
+        return part ?? throw new InvalidOperationException("The fixture has not started.");
     }
 }

@@ -1,6 +1,5 @@
 using DaprDynamo.TestKit;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Storage;
 

@@ -9,7 +9,6 @@ using DaprDynamo.TestKit.Releases;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Storage;
 

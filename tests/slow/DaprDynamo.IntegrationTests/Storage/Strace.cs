@@ -16,7 +16,7 @@ internal static class Strace
         tried.WaitForExit();
         if (tried.ExitCode != 0)
         {
-            throw new InvalidOperationException($"{Needs.SkipMessagePrefix}strace is not permitted to trace a process here: {error}");
+            throw Needs.Missing($"strace is not permitted to trace a process here: {error}");
         }
     }
 

@@ -1,3 +1,5 @@
+using Xunit.Sdk;
+
 namespace DaprDynamo.TestKit.Processes;
 
 /// <summary>
@@ -6,15 +8,6 @@ namespace DaprDynamo.TestKit.Processes;
 /// </summary>
 public static class Needs
 {
-    /// <summary>The prefix of an exception message that skips the running test. The rest of the message is the reason.</summary>
-    public const string SkipMessagePrefix = "Skipped: ";
-
-    /// <summary>
-    /// The prefix of an exception message that skips the running test even in CI, unlike <see cref="SkipMessagePrefix"/>. It is for
-    /// programs that CI does not install.
-    /// </summary>
-    public const string SkipEvenInCiMessagePrefix = "Skipped, also in CI: ";
-
     /// <summary>Skips the test on systems other than Linux.</summary>
     /// <param name="feature">What the test uses that only Linux has.</param>
     public static void Linux(string feature)
@@ -55,7 +48,7 @@ public static class Needs
     {
         if (Programs.Daprd is null)
         {
-            throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "There is no 'daprd': run 'dapr init', or set DAPRD_PATH.");
+            throw SkipException.ForSkip("There is no 'daprd': run 'dapr init', or set DAPRD_PATH.");
         }
     }
 
@@ -67,13 +60,13 @@ public static class Needs
         var path = Path.Combine(Path.GetDirectoryName(Programs.Daprd)!, Programs.FileNameOf(name));
         return File.Exists(path)
             ? path
-            : throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}There is no '{name}' beside daprd: run 'dapr init --slim'.");
+            : throw SkipException.ForSkip($"There is no '{name}' beside daprd: run 'dapr init --slim'.");
     }
 
     /// <summary>Returns the path of Dapr's certificate authority, or skips the test, in CI too.</summary>
     public static string DaprSentry() => Environment.GetEnvironmentVariable("SENTRY_PATH") is { Length: > 0 } path
         ? path
-        : throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "Set SENTRY_PATH to Dapr's 'sentry'.");
+        : throw SkipException.ForSkip("Set SENTRY_PATH to Dapr's 'sentry'.");
 
     /// <summary>Skips the test, in CI too, if Node.js cannot find Dapr's JavaScript SDK.</summary>
     public static void DaprJavaScriptSdk()
@@ -81,7 +74,7 @@ public static class Needs
         var folders = (Environment.GetEnvironmentVariable("NODE_PATH") ?? "").Split(Path.PathSeparator);
         if (!folders.Any(folder => Directory.Exists(Path.Combine(folder, "@dapr", "dapr"))))
         {
-            throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "Set NODE_PATH to a node_modules folder with @dapr/dapr.");
+            throw SkipException.ForSkip("Set NODE_PATH to a node_modules folder with @dapr/dapr.");
         }
     }
 
@@ -90,7 +83,7 @@ public static class Needs
     {
         if (Programs.DaprCli is null)
         {
-            throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "There is no 'dapr' on the path.");
+            throw SkipException.ForSkip("There is no 'dapr' on the path.");
         }
     }
 
@@ -100,7 +93,7 @@ public static class Needs
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
         {
-            throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}The test must run as root on Linux: {reason}.");
+            throw SkipException.ForSkip($"The test must run as root on Linux: {reason}.");
         }
     }
 
@@ -168,5 +161,10 @@ public static class Needs
         }
     }
 
-    private static InvalidOperationException Missing(string reason) => new(SkipMessagePrefix + reason);
+    /// <summary>Returns the exception that skips the test, or fails it in CI, where a skip would hide that the test never ran.</summary>
+    public static Exception Missing(string reason) => Missing(reason, isCi: Environment.GetEnvironmentVariable("CI") == "true");
+
+    /// <inheritdoc cref="Missing(string)"/>
+    public static Exception Missing(string reason, bool isCi) =>
+        isCi ? new InvalidOperationException($"CI must not skip this test. {reason}") : SkipException.ForSkip(reason);
 }

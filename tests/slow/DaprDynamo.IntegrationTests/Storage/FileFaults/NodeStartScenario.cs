@@ -79,7 +79,7 @@ internal sealed class NodeStartScenario(PreviousRun previous) : FaultScenario
     private static async Task<FaultOutcome> StartAsync(string folder, FaultInjector faults)
     {
         await using var node = TestNode.Build(SettingsFor(folder));
-        var failure = await faults.RunAsync(() => Record.ExceptionAsync(node.StartAsync));
+        var failure = await faults.RunAsync(async () => await Record.ExceptionAsync(node.StartAsync));
         if (failure is null)
         {
             return new(IsSuccess: true, node.Output(lines: 100));

@@ -25,7 +25,7 @@ internal sealed class RunningStoreScenario : FaultScenario
     public override async Task<FaultOutcome> RunAsync(string folder, FaultInjector faults)
     {
         var store = await OpenAsync(folder);
-        var failure = await faults.RunAsync(() => Record.ExceptionAsync(async () =>
+        var failure = await faults.RunAsync(async () => await Record.ExceptionAsync(async () =>
         {
             await using (store)
             {
