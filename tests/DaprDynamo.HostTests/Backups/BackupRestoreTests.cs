@@ -133,7 +133,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
     /// <summary>The record has what all three replicas of a key can accept while they cannot reach each other.</summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Largest_record_is_restored_through_the_portal_and_backed_up_again()
     {
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={clusters.Large[1].Address}"]);
@@ -194,7 +194,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Backup_without_a_node_fails_or_is_marked_and_succeeds_once_the_node_is_back()
     {
         var entries = Numbered(_prefix, 40);

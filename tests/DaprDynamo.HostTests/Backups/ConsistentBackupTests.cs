@@ -142,7 +142,7 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
     [Theory]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Page_says_whether_requests_pile_up_at_its_node(int runningCount, bool isBusy)
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "16" });

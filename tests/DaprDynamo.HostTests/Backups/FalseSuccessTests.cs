@@ -21,7 +21,7 @@ public sealed class FalseSuccessTests(TwoClusters clusters) : IClassFixture<TwoC
     private string FilePath => Path.Combine(_tool.Folder, "shop.backup");
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Lost_record_fails_a_backup_and_a_degraded_one_keeps_the_old_file()
     {
         await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

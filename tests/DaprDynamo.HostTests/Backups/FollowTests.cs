@@ -38,7 +38,7 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Tool_starts_a_new_chain_instead_of_continuing_a_broken_one()
     {
         await FollowAsync(beforeStop: () => clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1));

@@ -14,7 +14,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.HostTests.Backups;
 
 /// <summary>Interrupts a small restore or backup at each of its steps in turn, repeats it, and checks the result.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFixture<InterruptionTests.OneNode>
 {
     // This rate makes batches and pages of two keys. The skipping clock removes the waits between them.

@@ -98,7 +98,7 @@ public sealed class LastBackupTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Report_goes_to_the_next_address_if_a_node_is_gone()
     {
         await using var cluster = await TestCluster.StartAsync(2);
@@ -113,7 +113,7 @@ public sealed class LastBackupTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Latest_report_replaces_a_time_from_a_wrong_clock_and_is_stored_by_all_nodes()
     {
         await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

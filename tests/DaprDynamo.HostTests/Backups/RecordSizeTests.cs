@@ -41,7 +41,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(DataFormat.JsonLines)]
     [InlineData(DataFormat.Csv)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Export_of_the_largest_record_is_imported(DataFormat format)
     {
         var entry = LargestEntry("k");
@@ -57,7 +57,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(KeyApi.MaxSiblingsPerWrite + 1, 1, "The key has 1,025 siblings, but the limit is 1,024.")]
     [InlineData(26, 1_020_000, "The key's siblings are larger than 26,214,400 bytes together.")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Backup_keeps_and_names_a_key_that_is_too_large_to_restore(int siblingCount, int valueLength, string reason)
     {
         var oversized = EntryOf("a", [.. Enumerable.Repeat(Value($"\"{new string('x', valueLength)}\""), siblingCount)]);
@@ -102,7 +102,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(DataFormat.JsonLines)]
     [InlineData(DataFormat.Csv)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Largest_value_of_a_Dapr_application_survives_a_restore_and_an_export(DataFormat format)
     {
         await using var node = await TestNode.StartAsync(configure: services => services.AddSingleton(new RequestBodyReader(MiB)));

@@ -18,7 +18,7 @@ public sealed class ReleasedFolderOfBackupsTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Every_backup_is_verified_and_the_newest_is_restored(string version)
     {
         using var folder = new TempFolder();

@@ -18,7 +18,7 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
     private string FilePath => Path.Combine(_tool.Folder, "a.backup");
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Overwrite_writes_only_the_keys_whose_values_or_expiries_differ()
     {
         await BackUpAsync(

@@ -12,7 +12,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.HostTests.Backups;
 
 /// <summary>Tests the backup of a real node that cannot repair its corrupt records, because their other replica is down.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class UnreadKeyTests
 {
     [Fact]

@@ -59,7 +59,7 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Range_examples_print_the_newest_order_first_and_delete_the_old_reading()
     {
         var client = store.Client();

@@ -14,7 +14,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Client;
 
 /// <summary>Follows three real nodes through seeded writes and faults. Each write has a higher value than all before it.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class FollowFaultTests : IAsyncLifetime
 {
     private const string Prefix = "orders/";

@@ -78,7 +78,7 @@ public sealed class InterfaceTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Result_and_exception_types_have_public_constructors()
     {
         var example = new CSharpExample("""

@@ -8,7 +8,7 @@ namespace DaprDynamo.HostTests.Client;
 public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_follows_all_pages()
     {
         var client = store.Client();

@@ -86,7 +86,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Problem_of_a_transaction_counts_the_replicas_of_the_key_without_a_majority()
     {
         await using var four = await TestCluster.StartAsync(4);

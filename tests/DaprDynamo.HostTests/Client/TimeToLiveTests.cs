@@ -8,7 +8,7 @@ public sealed class TimeToLiveTests(RunningStore store) : IClassFixture<RunningS
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Expired_key_can_be_created_again_without_an_expiry()
     {
         var client = store.Client();

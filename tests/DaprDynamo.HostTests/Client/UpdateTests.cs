@@ -8,7 +8,7 @@ namespace DaprDynamo.HostTests.Client;
 public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore>
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Many_clients_update_one_key_and_all_succeed()
     {
         const int Clients = 16;
@@ -29,7 +29,7 @@ public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Concurrent_updates_through_one_registration_need_one_attempt_each(bool merges)
     {
         const int Callers = 64;

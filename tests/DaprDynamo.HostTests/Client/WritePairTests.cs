@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Client;
 /// Runs every pair of the client's write methods concurrently on one key of a healthy cluster. The pair must act like one of its two
 /// orders, which the test also runs, or leave siblings or an error for the application to see.
 /// </summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFixture<WritePairTests.ThreeNodes>
 {
     private const int RaceCount = 2;

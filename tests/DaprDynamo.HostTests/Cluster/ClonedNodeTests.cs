@@ -12,7 +12,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Cluster;
 
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class ClonedNodeTests
 {
     [Fact]

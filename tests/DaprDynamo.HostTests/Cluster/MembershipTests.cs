@@ -12,7 +12,7 @@ public sealed class MembershipTests
     private const int KeyCount = 200;
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_that_leaves_on_shutdown_hands_over_its_data_and_can_rejoin()
     {
         await using var cluster = await StartAsync(3);
@@ -31,7 +31,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Removed_node_rejoins_only_with_an_empty_disk()
     {
         await using var cluster = await StartAsync(5);
@@ -67,7 +67,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task New_node_replaces_a_dead_one_and_takes_its_tokens()
     {
         await using var cluster = await StartAsync(4);

@@ -16,7 +16,7 @@ public sealed class PermanentSettingsTests
     [InlineData("Dynamo:Replicas", "5", "3")]
     [InlineData("Dynamo:ClusterName", "renamed", "daprdynamo")]
     [InlineData("Dynamo:Partitions", "64", "256")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Member_starts_only_with_the_value_that_its_cluster_was_created_with(string setting, string changed, string original)
     {
         await using var cluster = await StartAsync(2);
@@ -46,7 +46,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Departed_node_rejoins_with_the_value_that_the_last_member_has_changed_to()
     {
         await using var cluster = await StartAsync(2);
@@ -63,7 +63,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Folder_of_an_earlier_release_adopts_only_a_value_that_the_other_members_accept()
     {
         await using var cluster = await StartAsync(2);
@@ -80,7 +80,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Wiped_node_with_another_value_rejoins_after_the_value_is_corrected()
     {
         await using var cluster = await StartAsync(2);

@@ -14,7 +14,7 @@ public sealed class RestoreMarkerTests
     [Theory]
     [InlineData("restored")]
     [InlineData("Restored.txt")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Marker_declares_one_restore_and_stays_until_the_node_is_ready(string fileName)
     {
         await using var cluster = await TestCluster.StartAsync(

@@ -9,7 +9,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Cluster;
 
 /// <summary>Follows the advice for a node that has created a second cluster.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class SecondClusterRemedyTests
 {
     [Fact]

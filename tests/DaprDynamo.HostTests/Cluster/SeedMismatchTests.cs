@@ -24,7 +24,7 @@ public sealed class SeedMismatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_with_other_cluster_settings_is_rejected_with_a_reason()
     {
         await using var cluster = await StartAsync(1);
@@ -40,7 +40,7 @@ public sealed class SeedMismatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Separately_created_clusters_with_the_same_name_reject_each_other()
     {
         await using var cluster = await StartAsync(3);

@@ -10,7 +10,7 @@ namespace DaprDynamo.HostTests.Cluster;
 public sealed class TelemetryTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Telemetry_reports_requests_and_failed_nodes()
     {
         await using var cluster = await TestCluster.StartAsync(4);

@@ -18,7 +18,7 @@ public sealed class BudgetTests(ITestOutputHelper output)
     private static readonly CostRow[] PutBudget = [new("Put", new(Messages: 2, Fsyncs: 3, WrittenBytes: 1_000, AllocatedBytes: 20_000))];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Every_kind_of_operation_stays_within_its_budget()
     {
         var file = Path.Combine(Programs.RepositoryRoot, TablePath);

@@ -44,7 +44,7 @@ public class GrpcInvocationTests
     [InlineData("nobody", StatusCode.Unknown, "no healthy services found with AppID 'nobody'")]
     [InlineData("", StatusCode.Unknown, "app id is empty")]
     [InlineData(null, StatusCode.Unknown, "failed to proxy request: required metadata dapr-callee-app-id or dapr-app-id not found")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stream_to_an_unknown_app_fails_with_status_Unknown(string? appId, StatusCode expected, string detail)
     {
         await using var sidecars = await TwoSidecars.StartAsync();

@@ -23,7 +23,7 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("""{"Dynamo__ApiToken":"kept by Dapr","Portal__Token":"another's"}""")]
     [InlineData("""{"Dynamo--ApiToken":"kept by Dapr"}""")]
     [InlineData("""{"Dynamo--Clients--cart--Tokens--0":"kept by Dapr","Dynamo--Clients--cart--Read--0":"key"}""")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Token_from_the_secret_store_is_used(string secrets)
     {
         await using var sidecar = await InProcessSidecar.StartAsync("node-1", secrets: Read(secrets));

@@ -29,7 +29,7 @@ public class SidecarReadinessTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stopped_sidecar_is_reported_as_an_outage_until_it_restarts()
     {
         var port = LoopbackPorts.FindFreeRange(2);

@@ -37,7 +37,7 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
         Assert.All(Exempt.Keys, path => Assert.True(HasExamples(path)));
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Documented_nginx_serves_the_key_API_and_nothing_else()
     {
         const string path = "src/docs/http-api.md";

@@ -18,7 +18,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Documentation;
 
 /// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, against the testing package, with a named client's token.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed partial class RecipeTests : IAsyncLifetime
 {
     private const string ShopToken = "the-token-of-the-named-client";

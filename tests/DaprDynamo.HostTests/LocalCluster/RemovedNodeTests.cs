@@ -18,7 +18,7 @@ public sealed class RemovedNodeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Removed_nodes_stay_stopped_after_a_restart_and_keep_their_data()
     {
         var options = new LocalClusterOptions

@@ -40,7 +40,7 @@ public sealed class StartProgressTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Progress_lines_count_the_nodes_without_describing_each_one()
     {
         await using var nodes = new LocalNodeManager(

@@ -15,7 +15,7 @@ public sealed class AdminRejectionTests
     [InlineData("GET", "/admin/plan?join=node-6")]
     [InlineData("POST", "/admin/rebalance")]
     [InlineData("POST", "/admin/members/node-2/remove")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_that_has_not_joined_a_cluster_rejects_membership_changes_with_409(string method, string path)
     {
         await using var unjoined = await TestNode.StartAsync(

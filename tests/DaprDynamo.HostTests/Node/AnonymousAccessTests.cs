@@ -16,7 +16,7 @@ public sealed class AnonymousAccessTests
     [InlineData("urls", "http://127.0.0.1:0;http://node.example:0", "", "", "Dynamo:ClusterToken and Dynamo:ApiToken")]
     [InlineData("http_ports", "0", "", "", "Dynamo:ClusterToken and Dynamo:ApiToken")]
     [InlineData("Kestrel:Endpoints:Http:Url", WildcardUrl, "", "", "Dynamo:ClusterToken and Dynamo:ApiToken")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_on_a_public_address_fails_to_start_if_a_token_is_not_configured(
         string name, string address, string clusterToken, string apiToken, string missing)
     {

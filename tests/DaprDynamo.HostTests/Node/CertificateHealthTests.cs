@@ -54,7 +54,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Renewal_that_is_not_valid_yet_takes_effect_when_it_is()
     {
         var files = new TestCertificateAuthority("cluster", _folder);
@@ -75,7 +75,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_reports_its_own_certificate()
     {
         var old = new TestCertificateAuthority("portal", _folder, ageDays: 89);
@@ -92,7 +92,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_is_not_safe_to_stop_while_a_peer_would_reject_its_next_connection()
     {
         var authority = new TestCertificateAuthority("cluster", _folder);
@@ -121,7 +121,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Running_node_admits_a_peer_of_a_CA_that_was_added_to_its_file()
     {
         var first = new TestCertificateAuthority("first", _folder);
@@ -136,7 +136,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     [InlineData(false, "Certificate:", 1, "node-3")]
     [InlineData(true, "Certificate", 1, "node-3")]
     [InlineData(true, "Certificate:", 3, "node-1")]
@@ -159,7 +159,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Rounds_of_the_manual_turn_TLS_on_while_the_cluster_serves()
     {
         var tls = new TestCertificateAuthority("cluster", _folder).CreatePeerSettings();

@@ -14,7 +14,7 @@ namespace DaprDynamo.HostTests.Node;
 public class ConsulNodeTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Unrelated_service_with_the_node_tag_does_not_block_bootstrap()
     {
         await using var shop = await StartShopAsync();

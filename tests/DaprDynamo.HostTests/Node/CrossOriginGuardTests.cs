@@ -80,7 +80,7 @@ public sealed class CrossOriginGuardTests(SharedHosts hosts) : IClassFixture<Sha
     [InlineData("Dynamo:ClusterToken=a", "/admin/members", HttpStatusCode.Unauthorized)]
     [InlineData(BothTokens, "/v1/cart", HttpStatusCode.Unauthorized)]
     [InlineData("", "/healthz/live", HttpStatusCode.OK)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Host_name_is_not_checked_on_routes_that_require_a_token(string settings, string path, HttpStatusCode expected)
     {
         var node = await GetReadyNodeAsync(settings);

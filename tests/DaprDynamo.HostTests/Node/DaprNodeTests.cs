@@ -53,7 +53,7 @@ public class DaprNodeTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_whose_sidecar_is_lost_in_Consul_says_so_in_readiness_and_problems()
     {
         await using var consul = await FakeConsul.StartAsync();
@@ -84,7 +84,7 @@ public class DaprNodeTests
     [InlineData("/admin/members", "dapr-caller-app-id: shop", HttpStatusCode.Unauthorized)]
     [InlineData("/admin/members", "dapr-caller-app-id: shop|dapr-api-token: right", HttpStatusCode.OK)]
     [InlineData("/healthz/live", "", HttpStatusCode.OK)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sidecar_calls_require_the_app_token(string path, string headers, HttpStatusCode expected)
     {
         await using var node = await StartAsync("Dynamo:Transport=Direct;Dynamo:NodeId=node-7;APP_API_TOKEN=right");
@@ -97,7 +97,7 @@ public class DaprNodeTests
     [Theory]
     [InlineData("", HttpStatusCode.Unauthorized)]
     [InlineData("dapr-api-token: right", HttpStatusCode.UnsupportedMediaType)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Peer_link_to_a_node_with_a_sidecar_requires_the_app_token(string headers, HttpStatusCode expected)
     {
         await using var node = await StartAsync("APP_ID=node-7;APP_API_TOKEN=right;DAPR_HTTP_ENDPOINT=http://127.0.0.1:1");
@@ -108,7 +108,7 @@ public class DaprNodeTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Long_request_line_is_parsed_on_both_the_public_and_the_peer_port()
     {
         await using var node = await StartAsync("APP_ID=node-7;DAPR_HTTP_ENDPOINT=http://127.0.0.1:1");

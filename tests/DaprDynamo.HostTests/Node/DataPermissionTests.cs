@@ -28,7 +28,7 @@ public sealed class DataPermissionTests : IDisposable
     [InlineData("1777", "700", "600")]
     [InlineData("2750", "2750", "640")]
     [InlineData("2777", "2770", "660")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);
@@ -41,7 +41,7 @@ public sealed class DataPermissionTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_leaves_existing_permissions_unchanged()
     {
         await (await StartAndWriteAsync()).DisposeAsync();
@@ -58,7 +58,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("644")]
     [InlineData("640")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task New_logs_have_the_permissions_of_the_existing_database(string mode)
     {
         await (await StartAndWriteAsync()).DisposeAsync();
@@ -101,7 +101,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("755", "700", "600")]
     [InlineData("2777", "2770", "660")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);

@@ -20,7 +20,7 @@ namespace DaprDynamo.HostTests.Node;
 public sealed class DiagnosticsTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_reports_its_resources_disk_peers_and_settings()
     {
         await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
@@ -46,7 +46,7 @@ public sealed class DiagnosticsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_reports_the_shortest_round_trip_only_to_another_zone()
     {
         await using var cluster = await TestCluster.StartAsync(2);
@@ -147,7 +147,7 @@ public sealed class DiagnosticsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Warning_names_its_exception_and_root_cause_without_secrets()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "s3cr3t-api" });

@@ -12,7 +12,7 @@ public sealed class MajorityReadinessTests
     private const string WithMajority = "/healthz/ready?majority=true";
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_without_a_majority_stays_ready_but_fails_the_probe_for_load_balancers()
     {
         await using var cluster = await TestCluster.StartAsync(

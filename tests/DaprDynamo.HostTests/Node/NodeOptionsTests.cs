@@ -92,7 +92,7 @@ public class NodeOptionsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Data_folder_in_use_fails_the_start_with_its_name()
     {
         var folder = Directory.CreateTempSubdirectory("daprdynamo-");

@@ -20,7 +20,7 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Nodes_with_certificates_of_one_authority_form_a_cluster(bool hasIntermediate)
     {
         var authority = new TestCertificateAuthority("cluster", _folder, hasIntermediate);
@@ -43,7 +43,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_that_requires_TLS_rejects_a_seed_without_TLS()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -54,7 +54,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Renewed_certificate_is_used_on_both_ports_without_closing_a_connection()
     {
         var files = new TestCertificateAuthority("cluster", _folder);

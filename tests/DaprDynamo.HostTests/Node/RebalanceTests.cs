@@ -10,7 +10,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests the rebalance operation through the admin API of an in-process cluster.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class RebalanceTests : IAsyncLifetime
 {
     private const int InitialMembers = 6;

@@ -116,7 +116,7 @@ public sealed class SlowBodyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stalled_body_times_out_with_a_reason()
     {
         await using var node = await TestNode.StartAsync();

@@ -32,7 +32,7 @@ public abstract class LongPollContract(IApiUnderTest target, ITestOutputHelper o
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Long_poll_returns_404_when_the_value_expires()
     {
         var key = NewKey();
@@ -54,7 +54,7 @@ public abstract class LongPollContract(IApiUnderTest target, ITestOutputHelper o
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Long_poll_that_times_out_responds_like_an_ordinary_read()
     {
         var key = NewKey();

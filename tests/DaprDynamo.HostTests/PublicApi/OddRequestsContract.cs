@@ -24,7 +24,7 @@ public abstract class OddRequestsContract(IApiUnderTest target, ITestOutputHelpe
 
     [Theory]
     [MemberData(nameof(Names))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Unusual_raw_HTTP_request_gets_an_expected_status_and_the_server_keeps_serving(string name)
     {
         var row = Rows[name];

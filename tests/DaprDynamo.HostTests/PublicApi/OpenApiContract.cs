@@ -65,7 +65,7 @@ public abstract class OpenApiContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("post", 201, 400, 401, 403, 409, 412, 413, 415, 500, 503, 504, 507)]
     [InlineData("put", 200, 201, 400, 401, 403, 412, 413, 415, 500, 503, 504, 507)]
     [InlineData("delete", 200, 400, 401, 403, 404, 412, 500, 503, 504, 507)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task OpenAPI_document_lists_every_status_code_of_each_single_key_operation(string verb, params int[] statuses)
     {
         var operation = (await ReadOperationsAsync()).Single(operation => operation.Path == "/v1/{key}" && operation.Verb == verb);

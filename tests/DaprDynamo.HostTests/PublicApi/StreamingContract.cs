@@ -35,7 +35,7 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stream_reports_that_a_value_has_expired()
     {
         var key = NewKey();

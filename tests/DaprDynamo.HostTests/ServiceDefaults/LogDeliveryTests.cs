@@ -80,7 +80,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Events_below_the_minimum_level_set_by_Seq_are_not_counted_as_dropped()
     {
         await using var seq = await FakeSeq.StartAsync();
@@ -156,7 +156,7 @@ public sealed class LogDeliveryTests : IDisposable
     [Theory]
     [InlineData("secret", "status 401. Check that Seq:ApiKey")]
     [InlineData("secret\nkey", "Seq:ApiKey contains characters")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Wrong_API_key_is_reported_on_the_console_without_the_key(string key, string cause)
     {
         await using var seq = await FakeSeq.StartAsync(401);
@@ -203,7 +203,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Dropped_events_are_counted_in_a_metric()
     {
         await using var seq = await FakeSeq.StartAsync(400);

@@ -17,7 +17,7 @@ public sealed partial class LogReflectionTests
         ["ForContext", "PushProperty", "WithProperty", "CreateProperty", "BindProperty", "PropertyEnricher"];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void No_log_event_of_the_product_depends_on_destructuring()
     {
         var files = Directory.GetFiles(Path.Combine(Programs.RepositoryRoot, "src"), "*.cs", SearchOption.AllDirectories);

@@ -73,7 +73,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Configured_log_sink_receives_compact_JSON_that_contains_no_user_keys()
     {
         using var folder = new TempFolder();
@@ -96,7 +96,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Seq_receives_events_without_user_data()
     {
         const int requests = 1_500;

@@ -118,7 +118,7 @@ public sealed class SecretConflictTests : IDisposable
     [InlineData("Dynamo__Clients__a.json", "a.json")]
     [InlineData("Dynamo__Clients.json", "Dynamo__Clients__a.json")]
     [InlineData("teams.json", "Dynamo__Clients.json")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void No_order_of_edits_revives_a_token_while_its_original_file_exists(string original, string copy)
     {
         var stale = Tokens("""["old"]""");

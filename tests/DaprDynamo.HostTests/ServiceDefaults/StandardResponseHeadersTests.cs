@@ -28,7 +28,7 @@ public sealed class StandardResponseHeadersTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Responses_of_a_node_are_marked_no_store()
     {
         await using var node = await TestNode.StartAsync();

@@ -127,7 +127,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Hanging_collector_does_not_delay_the_shutdown()
     {
         using var unresponsiveCollector = new TcpListener(IPAddress.Loopback, 0);

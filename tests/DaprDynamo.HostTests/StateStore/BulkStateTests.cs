@@ -73,7 +73,7 @@ public sealed class BulkStateTests(StateStoreFixture store)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Bulk_requests_may_have_more_keys_than_one_batch()
     {
         var keys = Enumerable.Range(0, KeyApi.MaxBatchOperations + 1).Select(number => $"{_first}-{number}").ToList();
@@ -86,7 +86,7 @@ public sealed class BulkStateTests(StateStoreFixture store)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Bulk_writes_may_exceed_4_MiB_but_a_bulk_get_names_the_limit()
     {
         var value = new string('v', 1_000_000);

@@ -72,7 +72,7 @@ public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposab
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Name_in_use_keeps_its_URLs_if_an_added_one_lists_no_members()
     {
         await using var store = await StartStoreBehindKeyOnlyProxyAsync();
@@ -88,7 +88,7 @@ public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposab
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Name_in_use_keeps_a_token_that_the_cluster_still_accepts()
     {
         await using var store = await StartStoreAsync();

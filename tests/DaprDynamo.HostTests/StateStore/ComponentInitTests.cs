@@ -124,7 +124,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Name_in_use_keeps_its_cluster_until_its_last_sidecar_has_gone()
     {
         await using var otherNode = await TestNode.StartAsync();

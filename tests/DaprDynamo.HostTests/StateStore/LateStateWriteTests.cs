@@ -63,7 +63,7 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
 
     [Theory]
     [MemberData(nameof(Calls))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_past_its_deadline_does_not_overtake_one_through_another_state_store(string call)
     {
         var abandoned = new AbandonedWrites(TimeProvider.System) { AttemptTime = Long };

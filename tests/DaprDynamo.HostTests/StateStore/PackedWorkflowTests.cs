@@ -148,7 +148,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Largest_value_is_stored_and_a_larger_history_names_the_way_out()
     {
         var largest = new string('x', StateWrite.MaxValueSizeBytes);
@@ -164,7 +164,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Save_with_an_unknown_outcome_is_not_planned_again()
     {
         var writeIds = new HashSet<string>();

@@ -39,7 +39,7 @@ public sealed class ScopedTokenTests(ScopedCluster cluster) : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Outbox_markers_are_stored_under_the_configured_prefix()
     {
         await using var store = await TestStateStore.StartAsync(_folder.Path);
@@ -64,7 +64,7 @@ public sealed class ScopedTokenTests(ScopedCluster cluster) : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Name_in_use_takes_a_new_token_only_of_the_same_client()
     {
         await using var nodes = await TestCluster.StartAsync(1, new Dictionary<string, string?>

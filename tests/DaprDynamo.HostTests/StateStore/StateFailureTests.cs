@@ -244,7 +244,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     [Theory]
     [InlineData(ProblemTypes.NotServing, true)]
     [InlineData("about:blank", false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Probe_ends_before_the_sidecars_timeout_and_accepts_503_only_from_a_node(string type, bool isAccepted)
     {
         var sidecarInitTimeout = TimeSpan.FromSeconds(5);

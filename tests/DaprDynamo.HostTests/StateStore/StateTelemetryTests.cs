@@ -77,7 +77,7 @@ public sealed class StateTelemetryTests(StateStoreFixture cluster) : IClassFixtu
     }));
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Rejected_component_is_logged()
     {
         var lines = await ReadFailureLogAsync(async sidecar =>

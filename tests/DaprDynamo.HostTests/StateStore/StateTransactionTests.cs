@@ -38,7 +38,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Component_with_an_encryption_key_takes_only_transactions_that_Dapr_leaves_intact()
     {
         using var folder = new TempFolder();
@@ -139,7 +139,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Largest_values_fit_and_both_size_limits_are_named()
     {
         await _sidecar.TransactAsync(Binary(_a, extraBytes: -3_000_000), Binary(_b));
@@ -154,7 +154,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Transaction_can_have_10000_operations()
     {
         // Few keys keep the test fast. The limit counts operations.

@@ -89,7 +89,7 @@ public sealed class StateValueTests(StateStoreFixture store)
     [Theory]
     [InlineData("\"")]
     [InlineData("x")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Value_of_almost_4_MiB_is_stored_and_a_larger_one_is_rejected(string delimiter)
     {
         // The fake sidecar accepts as little as a real one, so its read shows that the longest key fits too.

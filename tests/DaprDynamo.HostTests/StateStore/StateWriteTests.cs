@@ -114,7 +114,7 @@ public sealed class StateWriteTests(StateStoreFixture store)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task ETag_of_a_deleted_or_expired_value_never_matches_again(bool expires)
     {
         var etag = (await store.ClientOfNode(1).OverwriteAsync(_key, 1, ttl: expires ? TimeSpan.FromSeconds(1) : null)).ETag;
@@ -127,7 +127,7 @@ public sealed class StateWriteTests(StateStoreFixture store)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Value_expires_after_its_TTL()
     {
         await _sidecar.SetAsync(_key, "1", ttl: "1");

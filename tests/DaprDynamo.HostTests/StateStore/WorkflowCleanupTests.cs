@@ -28,7 +28,7 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Next_read_finishes_an_interrupted_purge_or_restart(bool isPurge)
     {
         var isInterrupting = true;

@@ -26,7 +26,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Reset_erases_keys_receipts_and_faults_and_starts_stopped_nodes()
     {
         await using var cluster = await PatientCluster.StartAsync();

@@ -17,7 +17,7 @@ public sealed class TestClusterTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(5)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Value_expires_when_the_time_advances_by_its_TTL(int nodeCount)
     {
         await using var cluster = await PatientCluster.StartAsync(nodeCount);
@@ -36,7 +36,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Indexes_of_the_options_exist_again_after_a_reset()
     {
         var options = PatientCluster.CreateOptions(nodeCount: 1);
@@ -67,7 +67,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Advancing_the_time_frees_a_lock_and_a_watch_reports_it()
     {
         await using var cluster = await PatientCluster.StartAsync();
@@ -115,7 +115,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Restarted_node_receives_the_writes_that_it_missed()
     {
         await using var cluster = await PatientCluster.StartAsync();
@@ -132,7 +132,7 @@ public sealed class TestClusterTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Data_survives_an_outage_in_which_time_passes()
     {
         await using var cluster = await PatientCluster.StartAsync();

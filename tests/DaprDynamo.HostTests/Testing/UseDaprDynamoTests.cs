@@ -50,7 +50,7 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Keyed_client_can_have_a_cluster_of_its_own()
     {
         await using var archive = await PatientCluster.StartAsync(nodeCount: 1);

@@ -21,7 +21,7 @@ public sealed class AdvertisedAddressTests : IDisposable
     private readonly ToolRun _tool = new();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Discovered_nodes_receive_a_token_from_the_environment_but_never_a_saved_token()
     {
         var received = new ConcurrentQueue<string>();
@@ -53,7 +53,7 @@ public sealed class AdvertisedAddressTests : IDisposable
     [InlineData("leave node-1")]
     [InlineData("ok-to-stop node-1")]
     [InlineData("remove node-2 --yes")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Member_command_does_not_act_on_another_clusters_node(string command)
     {
         await using var foreign = await TestNode.StartAsync();

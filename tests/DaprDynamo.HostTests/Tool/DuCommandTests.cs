@@ -77,7 +77,7 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Cancelled_scan_continues_without_counting_a_key_twice()
     {
         await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);
@@ -92,7 +92,7 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scan_counts_the_keys_of_all_pages()
     {
         await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);

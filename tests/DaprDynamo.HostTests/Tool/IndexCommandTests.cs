@@ -11,7 +11,7 @@ namespace DaprDynamo.HostTests.Tool;
 public sealed class IndexCommandTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Index_serves_lists_and_counts_across_a_restart_until_it_is_removed()
     {
         await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

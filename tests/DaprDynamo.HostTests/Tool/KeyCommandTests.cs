@@ -144,7 +144,7 @@ public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixt
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Bench_reports_rates_and_deletes_its_keys()
     {
         var report = (await _tool.RunAsync("bench", "--seconds", "3", "--connections", "4", "--keys", "8", "--json")).ShouldSucceed().Json;

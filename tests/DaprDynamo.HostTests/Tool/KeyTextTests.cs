@@ -31,7 +31,7 @@ public sealed class KeyTextTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Passing_the_output_of_list_to_delete_removes_exactly_the_listed_keys()
     {
         await using var node = await TestNode.StartAsync();

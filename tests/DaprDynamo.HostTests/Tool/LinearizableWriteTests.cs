@@ -21,7 +21,7 @@ public sealed class LinearizableWriteTests(RequestViewTests.ThreeNodes nodes) : 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Key_that_transactions_keep_updating_stays_deleted(bool isByPrefix)
     {
         for (var round = 0; round < 12; round++)
@@ -81,7 +81,7 @@ public sealed class LinearizableWriteTests(RequestViewTests.ThreeNodes nodes) : 
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Without_a_majority_deletes_use_the_quorums_of_the_cluster_and_warn()
     {
         var settings = new Dictionary<string, string?> { ["Dynamo:ReadQuorum"] = "1", ["Dynamo:WriteQuorum"] = "1" };

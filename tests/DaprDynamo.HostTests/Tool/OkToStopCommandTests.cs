@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Tool;
 public sealed class OkToStopCommandTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Ok_to_stop_command_reports_safety_in_its_exit_code_and_can_wait_until_safe()
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

@@ -86,7 +86,7 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Instance_stays_until_all_its_descendants_have_ended(bool isPacked)
     {
         var grandchild = Create("c", isPacked, Schedule(0));
@@ -125,7 +125,7 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Long_history_and_the_rest_of_an_interrupted_purge_are_removed()
     {
         var events = Enumerable.Range(0, StaleEntries.DeletesPerPart).Select(_ => Raise("go"));
@@ -140,7 +140,7 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Too_large_instances_name_the_way_out_which_spares_those_that_may_still_run()
     {
         var half = new string('x', 2 * 1024 * 1024);

@@ -167,7 +167,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Second_run_continues_a_failed_recovery_and_retries_a_conflict()
     {
         var responses = new Queue<IResult?>([null, Results.StatusCode(503), Results.Problem("Busy.", statusCode: 409), null, null]);
@@ -180,7 +180,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Recovery_waits_for_a_survivor_that_is_not_ready_and_also_has_a_full_disk()
     {
         _members["b"] = _members["b"] with { IsReady = false, Disk = MemberDisk.Full };

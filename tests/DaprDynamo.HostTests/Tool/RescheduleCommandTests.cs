@@ -24,7 +24,7 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Only_activities_and_timers_without_a_result_are_replaced_and_only_once(bool isPacked)
     {
         _packer = isPacked ? new() : null;
@@ -51,7 +51,7 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Suspended_instance_is_rescheduled_but_not_listed_for_resuming()
     {
         var suspended = Create("suspended", Schedule(0)).Turn(Suspend());

@@ -16,7 +16,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Membership changes that would fill the stores or lose writes, on four nodes with small stores.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class RiskyChangeTests : IAsyncLifetime
 {
     private const long StoreSizeBytes = 4 * 1024 * 1024;

@@ -22,7 +22,7 @@ public sealed class SeveralAddressesTests : IDisposable
     private static string DeadAddress => $"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}";
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Commands_work_with_saved_tokens_while_the_first_saved_node_is_dead()
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });
@@ -48,7 +48,7 @@ public sealed class SeveralAddressesTests : IDisposable
     [Theory]
     [InlineData("put cart 7")]
     [InlineData("rebalance")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Frozen_node_gets_no_command(string command)
     {
         await using var node = await TestNode.StartAsync(Tokens);
@@ -81,7 +81,7 @@ public sealed class SeveralAddressesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_outside_any_cluster_is_passed_over_and_alone_gives_no_verdict()
     {
         await using var member = await TestNode.StartAsync();
@@ -118,7 +118,7 @@ public sealed class SeveralAddressesTests : IDisposable
     [InlineData("put cart 7", true)]
     [InlineData("status", false)]
     [InlineData("rebalance", true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Addresses_of_different_clusters_are_an_error(string command, bool otherRejectsTheToken)
     {
         await using var own = await TestNode.StartAsync();
@@ -131,7 +131,7 @@ public sealed class SeveralAddressesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_counts_as_an_address_of_its_cluster()
     {
         await using var own = await TestNode.StartAsync();

@@ -20,7 +20,7 @@ namespace DaprDynamo.HostTests.Tool;
 public sealed partial class StatusCommandTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Dead_member_is_reported_and_again_if_it_runs_after_its_removal()
     {
         await using var cluster = await TestCluster.StartAsync(
@@ -55,7 +55,7 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Old_backup_is_mended_by_a_backup_through_another_node()
     {
         await using var cluster = await TestCluster.StartAsync(3);
@@ -79,7 +79,7 @@ public sealed partial class StatusCommandTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task One_reachable_address_is_enough_for_the_verdict(bool advertisesAppIds)
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });

@@ -19,7 +19,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     [Theory]
     [InlineData(RecordedWorkflows.DotNet)]
     [InlineData(RecordedWorkflows.JavaScript)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_and_show_say_what_Dapr_has_reported(string sdk)
     {
         var recorded = RecordedWorkflows.Load(sdk);
@@ -39,7 +39,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Odd_IDs_are_listed_escaped_and_shown()
     {
         string[] ids = ["a", "a||b", "a|", "a/../b", "<b>\u001b[31m"];
@@ -56,7 +56,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Events_that_each_exceed_a_batch_response_are_read_whole()
     {
         var text = new string('x', 4_000_000);

@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Follows the manual's procedure for zones, and checks what the operator sees at each step.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class ZoneCommandTests
 {
     [Fact]

@@ -69,7 +69,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Full_audit_file_is_rotated_and_its_entries_stay_readable()
     {
         var log = Open();
@@ -80,7 +80,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Flood_of_unauthenticated_entries_does_not_evict_user_actions()
     {
         var log = Open();

@@ -126,7 +126,7 @@ public sealed class ClusterStateHistoryTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Incidents_survive_a_restart_and_an_ongoing_one_becomes_interrupted()
     {
         IncidentPhase[] phases = [new(HistoryRig.Start, HealthLevel.Degraded, "node-2 is not responding.", "")];

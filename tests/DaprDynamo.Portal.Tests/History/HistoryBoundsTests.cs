@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.Portal.Tests.History;
 
 /// <summary>Fills the history's quotas. These tests run alone, because they measure the heap of the whole process.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(nameof(HistoryBoundsTests))]
 [CollectionDefinition(nameof(HistoryBoundsTests), DisableParallelization = true)]
 public sealed class HistoryBoundsTests(ITestOutputHelper output)

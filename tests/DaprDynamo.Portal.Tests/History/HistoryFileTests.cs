@@ -120,7 +120,7 @@ public sealed class HistoryFileTests : IDisposable
 
     // SQLite reports its size limit with the same error as a full disk.
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Full_database_counts_drops_stays_readable_and_recovers()
     {
         using var rig = new HistoryRig(historyHours: 0);

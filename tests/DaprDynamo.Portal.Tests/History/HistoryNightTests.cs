@@ -4,7 +4,7 @@ using Xunit;
 namespace DaprDynamo.Portal.Tests.History;
 
 /// <summary>Simulates a night of traffic with a fake clock.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class HistoryNightTests
 {
     private const long Mebibyte = 1024 * 1024;

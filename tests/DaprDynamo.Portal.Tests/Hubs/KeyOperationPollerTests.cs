@@ -62,7 +62,7 @@ public sealed class KeyOperationPollerTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Operations_of_a_restarted_or_returning_node_arrive_once()
     {
         _subscriptions.Subscribe("a", ClusterHubGroups.Traces);

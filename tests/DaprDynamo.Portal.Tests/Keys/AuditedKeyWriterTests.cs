@@ -12,7 +12,7 @@ namespace DaprDynamo.Portal.Tests.Keys;
 public sealed class AuditedKeyWriterTests : PortalTestContext
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_from_the_portal_UI_is_audited_with_the_users_IP_address()
     {
         await Assert.ThrowsAnyAsync<DaprDynamoException>(

@@ -90,7 +90,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Detailed_activity_history_retains_only_the_last_15_minutes()
     {
         _log.Add("node-gone", TestStats.Of(100), Start);
@@ -118,7 +118,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Activity_log_loses_no_sample_under_concurrent_adds_and_reads()
     {
         Parallel.For(0, 8, node =>

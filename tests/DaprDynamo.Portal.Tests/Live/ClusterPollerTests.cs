@@ -29,7 +29,7 @@ public sealed class ClusterPollerTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Invalid_node_response_is_reported_and_polling_continues()
     {
         var healthy = TestSnapshots.Of(1);
@@ -54,7 +54,7 @@ public sealed class ClusterPollerTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Member_list_of_another_cluster_is_ignored()
     {
         var members = TestSnapshots.Of(1).Members! with { Formation = "ours", Trouble = "It waits for the others." };

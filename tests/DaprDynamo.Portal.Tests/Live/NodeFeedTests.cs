@@ -59,7 +59,7 @@ public sealed class NodeFeedTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Failing_events_endpoint_is_reported_without_marking_the_node_as_down()
     {
         var statsPolls = 0;

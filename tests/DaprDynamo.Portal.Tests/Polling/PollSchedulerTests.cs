@@ -10,7 +10,7 @@ public sealed class PollSchedulerTests
     private readonly ConcurrentQueue<string> _log = [];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Job_that_hangs_or_throws_does_not_hold_up_another_one()
     {
         _source.Jobs =
@@ -40,7 +40,7 @@ public sealed class PollSchedulerTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Job_that_is_listed_again_waits_until_its_cancelled_run_has_ended()
     {
         var release = new TaskCompletionSource();

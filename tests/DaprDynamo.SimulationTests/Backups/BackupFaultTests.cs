@@ -14,7 +14,7 @@ namespace DaprDynamo.SimulationTests.Backups;
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
 [Trait("Load", "ManySeeds")]
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class BackupFaultTests(ITestOutputHelper output)
 {
     private const long FirstSeed = 98_000_001;

@@ -31,7 +31,7 @@ public sealed class ConsistentBackupTests : IDisposable
     [Theory]
     [InlineData(98_000_001)]
     [InlineData(98_000_002)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Backups_of_a_calm_cluster_are_consistent_and_fail_no_transaction(long seed)
     {
         var run = SimulationRun.Execute(WorkloadBuilder.Baseline(seed).WithBackups().WithExpiry(share: 0.5));
@@ -60,7 +60,7 @@ public sealed class ConsistentBackupTests : IDisposable
     [InlineData(1)]
     [InlineData(200)]
     [InlineData(2_000)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Repeated_pauses_take_less_than_a_second_of_any_ten(int holdMs)
     {
         var writes = _scenario.RepeatTransaction(Nodes[0], () => [Put(Inside, "1"), Put(Outside, "1")]);

@@ -26,7 +26,7 @@ public sealed class EngineSupportTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_that_only_one_replica_has_is_listed_and_read(int replica)
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -44,7 +44,7 @@ public sealed class EngineSupportTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Replicas_that_are_down_are_reported_and_the_others_are_still_read(int downCount)
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -65,7 +65,7 @@ public sealed class EngineSupportTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Batched_read_finds_a_write_on_one_replica_and_reports_a_replica_that_is_down(int downCount)
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -84,7 +84,7 @@ public sealed class EngineSupportTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Replica_that_was_reported_as_down_does_not_hide_the_write_of_another(int reportedCount)
     {
         await using var cluster = await LinkedCluster.StartAsync();

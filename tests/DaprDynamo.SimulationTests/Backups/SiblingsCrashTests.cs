@@ -19,7 +19,7 @@ public sealed class SiblingsCrashTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Key_holds_exactly_the_siblings_of_one_write_and_no_dot_is_reused(int seed)
     {
         var random = new Random(seed);

@@ -65,7 +65,7 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Concurrent_batches_from_many_clients_lose_no_write()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -115,7 +115,7 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Batch_read_succeeds_while_a_member_hangs()
     {
         await using var cluster = await LinkedCluster.StartAsync(options: LinkedCluster.Strict with { HeartbeatTimeoutMs = 500 });
@@ -128,7 +128,7 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Forwarded_reads_of_large_values_are_split_over_several_responses()
     {
         await using var cluster = await LinkedCluster.StartAsync(nodes: 3);

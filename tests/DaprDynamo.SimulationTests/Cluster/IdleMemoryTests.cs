@@ -46,7 +46,7 @@ public class IdleMemoryTests
     /// <summary>With three nodes, every key loses its majority. With five, some do, and transactions span both kinds.</summary>
     [Theory]
     [MemberData(nameof(Faults))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Idle_node_holds_no_value_after_two_of_its_peers_have_failed(string fault, int nodeCount)
     {
         using var scenario = Scenario.Start(Engine, nodeCount);

@@ -18,7 +18,7 @@ public class KeyCoverageTests
         expected, KeyCoverage.RequestFor(new([], default, limit), [.. Enumerable.Range(0, partitions)], new PartitionSpace(256)).Limit);
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Listing_skips_no_key_when_peers_return_truncated_pages()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -65,7 +65,7 @@ public class KeyCoverageTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Listing_resolves_keys_on_which_the_replicas_disagree()
     {
         await using var cluster = await LinkedCluster.StartAsync();

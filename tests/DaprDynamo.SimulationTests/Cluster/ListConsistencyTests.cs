@@ -14,7 +14,7 @@ public sealed class ListConsistencyTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Quorum_of_all_replicas_lists_a_key_that_only_one_replica_has(int replica)
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -15,7 +15,7 @@ public class ParallelLinearizableOperationTests
     private const int Clients = 32;
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Concurrent_overwrites_with_quorum_N_all_succeed()
     {
         await using var cluster = await LinkedCluster.StartAsync(nodes: 3);

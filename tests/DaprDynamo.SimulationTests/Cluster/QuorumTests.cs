@@ -27,7 +27,7 @@ public class QuorumTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Reads_and_writes_work_with_one_of_three_replicas_down()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -73,7 +73,7 @@ public class QuorumTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Read_contacts_only_as_many_replicas_as_needed()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -95,7 +95,7 @@ public class QuorumTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_and_read_fail_at_their_deadline_when_two_replicas_hang()
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -48,7 +48,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -71,7 +71,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -89,7 +89,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Rejected_writes_return_only_the_ETag_once_the_response_size_limit_is_reached()
     {
         await using var cluster = await StartAsync(nodes: 1, new LoadedRecordMeter());
@@ -120,7 +120,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Exhausted_memory_budget_rejects_a_large_write_but_serves_a_small_read()
     {
         var meter = new LoadedRecordMeter();
@@ -143,7 +143,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Large_overwrites_that_have_timed_out_hold_their_memory_until_the_disk_responds()
     {
         var meter = new LoadedRecordMeter();
@@ -169,7 +169,7 @@ public class RecordMemoryTests
     [Theory]
     [InlineData("overwrite")]
     [InlineData("put")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
     {
         var lagging = new LoadedRecordMeter();
@@ -211,7 +211,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Replica_returns_a_size_only_to_a_sender_that_states_a_limit()
     {
         await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());
@@ -233,7 +233,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Read_succeeds_if_replicas_of_an_older_release_ignore_the_limit()
     {
         await using var cluster = await StartAsync(nodes: 5, new LoadedRecordMeter());

@@ -19,7 +19,7 @@ public class RoutingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_is_forwarded_to_the_next_replica_when_one_is_down()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -29,7 +29,7 @@ public class RoutingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_with_unknown_outcome_is_not_forwarded_again()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -42,7 +42,7 @@ public class RoutingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Forwarded_operation_is_not_forwarded_again()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -58,7 +58,7 @@ public class RoutingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Duplicate_forwarded_write_is_executed_once()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -93,7 +93,7 @@ public class RoutingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Read_avoids_a_replica_that_recently_failed()
     {
         await using var cluster = await LinkedCluster.StartAsync();

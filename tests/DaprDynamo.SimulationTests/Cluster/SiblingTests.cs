@@ -8,7 +8,7 @@ namespace DaprDynamo.SimulationTests.Cluster;
 public class SiblingTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Puts_with_the_same_causal_context_at_two_coordinators_become_siblings()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -28,7 +28,7 @@ public class SiblingTests
     [Theory]
     [InlineData(0)]
     [InlineData(4)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Causal_context_returned_by_a_write_does_not_cover_concurrent_writes(int coordinator)
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -42,7 +42,7 @@ public class SiblingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_retried_on_another_coordinator_yields_one_value()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -94,7 +94,7 @@ public class SiblingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Delete_keeps_the_siblings_that_its_causal_context_does_not_cover()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -123,7 +123,7 @@ public class SiblingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Blind_write_creates_a_sibling_even_if_the_coordinator_lost_its_disk()
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -48,7 +48,7 @@ public class SloppyQuorumTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Key_with_all_replicas_down_is_not_reported_as_missing()
     {
         await using var cluster = await LinkedCluster.StartAsync(nodes: 6, options: Sloppy);
@@ -69,7 +69,7 @@ public class SloppyQuorumTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Forwarded_write_fails_as_soon_as_its_coordinator_is_suspected()
     {
         await using var cluster = await LinkedCluster.StartAsync(options: Sloppy with { HeartbeatTimeoutMs = 100 });

@@ -209,7 +209,7 @@ public class TimeToLiveTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_preserves_a_TTL_extension_that_its_coordinator_missed()
     {
         // Disable background tasks, so that no repair updates the coordinator before the write.
@@ -231,7 +231,7 @@ public class TimeToLiveTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Create_fails_on_a_renewed_key_even_if_the_proposers_own_copy_has_expired()
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -4,7 +4,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Paxos;
 
 /// <summary>Has Spin explore every interleaving of the Promela models. Each model's header says what it checks.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public class PromelaModelTests
 {
     private static readonly string Models = Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.Simulation", "Models");

@@ -28,7 +28,7 @@ public sealed class ProposalRecoveryTests : IDisposable
     public void Dispose() => _scenario.Dispose();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Proposer_of_a_busy_key_keeps_its_ballot()
     {
         _scenario.Cluster.Network.Conditions.AddLatency(First.NodeId, TimeSpan.FromMilliseconds(10));
@@ -201,7 +201,7 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Locked_large_keys_without_a_majority_leave_the_memory_to_other_keys()
     {
         using var scenario = Scenario.Start(LittleMemory);

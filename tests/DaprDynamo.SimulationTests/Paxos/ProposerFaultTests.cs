@@ -211,7 +211,7 @@ public class ProposerFaultTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Two_thousand_interrupted_writes_are_recovered_within_ten_seconds()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

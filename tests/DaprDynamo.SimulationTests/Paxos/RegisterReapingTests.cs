@@ -20,7 +20,7 @@ public class RegisterReapingTests
     private static readonly StorageNodeOptions Engine = new() { TombstoneGraceMs = (long)Grace.TotalMilliseconds };
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Created_and_deleted_keys_leave_no_records_or_registers_on_disk()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);

@@ -33,7 +33,7 @@ public sealed class WriteCostTests : IDisposable
     [Theory]
     [InlineData(1_000_000, false)]
     [InlineData(1_000, true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Evicted_key_needs_no_phase_1_while_its_ballot_fits(long idleBallotsSizeBytes, bool preparesAgain)
     {
         var engine = new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 0 } };

@@ -23,7 +23,7 @@ public class CheckCoverageTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Run_has_a_verdict_of_every_checker_and_monitor()
     {
         var checks = typeof(IChecker).Assembly.GetTypes()

@@ -19,7 +19,7 @@ public class FaultPairTests
 
     /// <summary>Fails if a change to the engine's messages hides a step from the simulator.</summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Every_protocol_step_triggers_a_fault_of_a_pair()
     {
         var steps = Enum.GetValues<ProtocolStep>();
@@ -49,7 +49,7 @@ public class FaultPairTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Seeds_cancel_leaves_while_they_copy()
     {
         var result = Enumerable.Range(1, 50).Select(seed => RunOptionsGenerator.Of(seed, InjectedBug.None, PairFocus.RingChanges))

@@ -11,7 +11,7 @@ namespace DaprDynamo.SimulationTests.Runs;
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
 [Trait("Load", "ManySeeds")]
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public class SeedTests
 {
     private const int Seeds = 60;

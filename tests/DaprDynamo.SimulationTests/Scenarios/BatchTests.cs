@@ -80,7 +80,7 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Coordinator_crash_during_a_batch_leaves_at_most_one_value_per_key()
     {
         using var scenario = Scenario.Start(Engine);
@@ -129,7 +129,7 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Batches_succeed_during_a_join()
     {
         using var scenario = Scenario.Start(Engine);

@@ -19,7 +19,7 @@ public class BusyNodesTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Slow_cluster_serves_all_requests_with_one_of_five_nodes_down(int down)
     {
         using var scenario = Scenario.Start(Engine);
@@ -34,7 +34,7 @@ public class BusyNodesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Slow_cluster_serves_all_requests_while_each_node_crashes_in_turn()
     {
         using var scenario = Scenario.Start(Engine);

@@ -85,7 +85,7 @@ public class ClusterBootstrapTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Nodes_with_connected_seed_lists_create_one_cluster()
     {
         for (var seed = 1; seed <= 60; seed++)

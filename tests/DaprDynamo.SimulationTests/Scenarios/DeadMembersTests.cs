@@ -47,7 +47,7 @@ public class DeadMembersTests
 
     [Theory]
     [MemberData(nameof(MemberPairsToRemove))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Two_of_six_members_can_be_removed_without_data_loss(int first, int second)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);
@@ -93,7 +93,7 @@ public class DeadMembersTests
     [InlineData(4, true)]
     [InlineData(5, false)]
     [InlineData(6, true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Member_that_was_down_during_a_removal_copies_its_new_partitions_on_return(int first, bool isOnlyFrozen)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);

@@ -141,7 +141,7 @@ public class DuplicateProcessTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Exactly_one_process_continues_after_any_partition()
     {
         for (var seed = 1; seed <= 30; seed++)

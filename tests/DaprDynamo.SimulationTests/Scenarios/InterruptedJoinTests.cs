@@ -68,7 +68,7 @@ public class InterruptedJoinTests
 
     /// <summary>The members pull the returning node's record before that node learns of the join that started while it was down.</summary>
     [Theory]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     [InlineData(false, ChangePhase.Copying)]
     [InlineData(false, ChangePhase.Switched)]
     [InlineData(true, ChangePhase.Copying)]
@@ -136,7 +136,7 @@ public class InterruptedJoinTests
 
     /// <summary>If turns expired, all nodes on a slow network would end up proposing at once, and deny each other the lease.</summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Slow_joining_node_keeps_its_turn()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -23,7 +23,7 @@ public class JoiningNodeTests
     /// The join must succeed although the members reject the new node's requests at first, until gossip has told them about it.
     /// </summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void New_node_joins_even_if_the_cluster_is_unreachable_at_first()
     {
         using var scenario = Scenario.Start(Engine);

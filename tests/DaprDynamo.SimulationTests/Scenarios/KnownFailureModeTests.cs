@@ -49,7 +49,7 @@ public class KnownFailureModeTests
     /// Guards against resurrection: a hint on a node that was down during a delete must not bring the value back (scylladb#23712).
     /// </summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Old_hint_does_not_resurrect_a_deleted_value()
     {
         using var scenario = Scenario.Start(Engine);
@@ -82,7 +82,7 @@ public class KnownFailureModeTests
     /// calls a "doomstone" (riak_kv#679).
     /// </summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Recreated_key_survives_the_reaping_of_its_tombstone()
     {
         using var scenario = Scenario.Start(Engine);

@@ -16,7 +16,7 @@ public class MovedNodesTests
     [Theory]
     [InlineData(15)]
     [InlineData(600)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Nodes_at_new_addresses_reconnect_when_their_only_seed_starts_last(int delaySeconds)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -36,7 +36,7 @@ public class ReapingTests
     [InlineData(true, true, 0)]
     [InlineData(true, false, 300)]
     [InlineData(false, true, 300)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Deleted_keys_skip_the_default_grace_period_while_any_member_lacks_space(bool isLowOnSpace, bool isAllowed, int left)
     {
         using var scenario = Scenario.Start(new StorageNodeOptions { ReapsEarlyForSpace = isAllowed }, nodes: 3);
@@ -50,7 +50,7 @@ public class ReapingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Each_member_is_asked_only_once_whether_a_tombstone_may_be_reaped()
     {
         // As with the default settings, anti-entropy runs several times within the grace period, so reaping need not wait for it.
@@ -68,7 +68,7 @@ public class ReapingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Idle_cluster_with_deleted_keys_sends_only_heartbeats(bool isOneAway)
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
@@ -114,7 +114,7 @@ public class ReapingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Sweep_that_falls_behind_takes_larger_steps()
     {
         var few = new CapacityLimits { MaxTombstonesPerMessage = 1, MaxTombstonesPerMessageWhenBehind = 50 };

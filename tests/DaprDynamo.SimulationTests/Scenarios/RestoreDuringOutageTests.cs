@@ -28,7 +28,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(5, true)]
     [InlineData(5, false)]
     [InlineData(7, false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Last_copies_survive_the_forced_removal_of_the_other_replicas(int size, bool startsFirst)
     {
         var copy = StartAndCopy(size);
@@ -43,7 +43,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Last_copies_survive_the_replacement_of_the_other_replicas()
     {
         var copy = StartAndCopy(size: 5);
@@ -59,7 +59,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(3, 2)]
     [InlineData(5, 1)]
     [InlineData(5, 2)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Copies_of_different_ages_recover_after_the_other_members_are_removed(int size, int lostCount)
     {
         List<MemoryRecordStore> copies = [StartAndCopy(size), .. _nodes.Skip(1).Select(Copy)];
@@ -93,7 +93,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Deleted_value_stays_deleted_if_only_a_refilled_replica_is_up()
     {
         var copy = StartAndCopy(size: 3);
@@ -112,7 +112,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Deleted_values_stay_deleted_although_all_other_replicas_are_newer_than_the_copy()
     {
         var copy = StartAndCopy(size: 3);
@@ -137,7 +137,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Nodes_that_exchange_no_records_after_a_restore_are_not_ready(bool isDeclared)
     {
         var copy = StartAndCopy(size: 3);

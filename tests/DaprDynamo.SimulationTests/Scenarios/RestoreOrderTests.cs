@@ -18,7 +18,7 @@ public sealed class RestoreOrderTests : RestoreScenarioTests
 
     [Theory]
     [MemberData(nameof(StartOrders))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Write_survives_although_the_newest_snapshot_lacks_it(string order, bool isDeclared)
     {
         var lagging = Nodes[2].NodeId;

@@ -47,7 +47,7 @@ public class RestoredDiskTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Value_deleted_since_the_backup_does_not_return()
     {
         using var scenario = Scenario.Start(Engine);
@@ -64,7 +64,7 @@ public class RestoredDiskTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Cluster_restored_from_backups_of_different_times_serves_its_data()
     {
         using var scenario = Scenario.Start(Engine);

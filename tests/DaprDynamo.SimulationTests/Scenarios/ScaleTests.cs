@@ -9,7 +9,7 @@ namespace DaprDynamo.SimulationTests.Scenarios;
 public sealed class ScaleTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Ten_nodes_have_the_documented_traffic_and_fan_out()
     {
         using var run = new ScaleRun(nodeCount: 10, ScaleRun.DefaultPartitions);

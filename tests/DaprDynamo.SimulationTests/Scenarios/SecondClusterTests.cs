@@ -17,7 +17,7 @@ public class SecondClusterTests
     [Theory]
     [InlineData(ClusterCreation.WithSeedMajority)]
     [InlineData(ClusterCreation.Never)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Safe_setting_creates_no_second_cluster_whichever_nodes_are_wiped_and_start_first(ClusterCreation creation)
     {
         for (var seed = 1; seed <= 20; seed++)

@@ -31,7 +31,7 @@ public class SkewedLeaseTests
     [InlineData(-9, Change.RightNodeRestarts)]
     [InlineData(-9, Change.ClockIsCorrected)]
     [InlineData(9, Change.DownNodeIsRemoved)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Lock_lasts_for_its_TTL_and_at_most_the_skew_longer(int skewSeconds, Change change)
     {
         using var scenario = StartWithSkew(skewSeconds, out var right, out var wrong, out var down);

@@ -30,7 +30,7 @@ public class SplitMembershipTests
     [Theory]
     [InlineData(0)]
     [InlineData(4)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Removal_overrides_a_concurrent_rejoin_across_a_network_partition(int restarts)
     {
         using var split = new SplitCluster();
@@ -62,7 +62,7 @@ public class SplitMembershipTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Replaced_member_stays_removed_even_if_it_rejoined_during_a_network_partition()
     {
         using var split = new SplitCluster();

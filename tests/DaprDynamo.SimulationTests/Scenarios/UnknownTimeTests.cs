@@ -102,7 +102,7 @@ public class UnknownTimeTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Node_still_knows_the_cluster_time_after_most_members_fail()
     {
         using var scenario = Scenario.Start(Engine);

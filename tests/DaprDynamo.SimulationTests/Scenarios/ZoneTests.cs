@@ -46,7 +46,7 @@ public class ZoneTests
     [InlineData("a")]
     [InlineData("b")]
     [InlineData("c")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Six_nodes_get_three_zones_and_then_lose_one_without_a_failed_request(string lostZone)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);
@@ -113,7 +113,7 @@ public class ZoneTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Absent_member_keeps_its_new_zone_after_the_carrier_loses_its_disk(bool isCarrierRemoved)
     {
         using var scenario = StartWithConfiguredZones();

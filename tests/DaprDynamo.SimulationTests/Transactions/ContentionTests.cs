@@ -19,7 +19,7 @@ public sealed class ContentionTests
     private static readonly Key[] HotKeys = [.. ManyKeys.Of(5)];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Two_hundred_clients_on_five_keys_keep_the_goodput_of_eight()
     {
         var random = new Random(1);
@@ -35,7 +35,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Sixty_four_clients_on_five_keys_all_succeed_and_undo_little_work()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
@@ -54,7 +54,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Transactions_that_check_the_same_key_never_have_an_unknown_outcome()
     {
         var results = RunClients(300, client => [Check(HotKeys[0], Condition.AnyValue), Put(Key.FromText($"own/{client}"), "1")]);
@@ -89,7 +89,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Writer_of_large_values_gets_its_turns_among_small_ones()
     {
         var large = new string('x', Engine.Capacity.MaxSmallRecordSizeBytes + 1);
@@ -106,7 +106,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Node_that_does_not_know_the_cluster_time_starves_no_transaction()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -35,7 +35,7 @@ public sealed class ExpiringKeysTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Read_beside_a_writer_ends_while_its_keys_are_still_expiring(bool isCounterTheAnchor)
     {
         _scenario.RepeatTransaction(_scenario.Cluster.Nodes[1], () => [Put(Counter, "1")]);

@@ -73,7 +73,7 @@ public sealed class TransactionProgressTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Transaction_that_waits_for_a_lost_majority_leaves_the_disks_idle()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);

@@ -22,7 +22,7 @@ public sealed class TransactionRecoveryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Node_that_fails_at_any_message_blocks_nobody_beyond_the_timeout(bool isFrozen)
     {
         var outcomes = new HashSet<string>();

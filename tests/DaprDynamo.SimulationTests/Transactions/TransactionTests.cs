@@ -148,7 +148,7 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Competing_transactions_and_strong_reads_all_succeed()
     {
         var keys = ManyKeys.Of(6);

@@ -14,7 +14,7 @@ namespace DaprDynamo.SimulationTests.Watches;
 public class ChangeStreamTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stream_emits_a_key_that_is_created_updated_and_deleted_elsewhere()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -32,7 +32,7 @@ public class ChangeStreamTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stream_emits_only_keys_with_its_prefix()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -72,7 +72,7 @@ public class ChangeStreamTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Last_event_of_each_key_matches_its_final_state_after_concurrent_writes()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -120,7 +120,7 @@ public class ChangeStreamTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Reading_the_watch_position_skips_a_suspected_node_and_uses_offset_zero_for_it()
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -286,7 +286,7 @@ public class EventKindTests
     }
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public void Expiry_is_reported_after_70_000_renewals_of_another_key()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);

@@ -15,7 +15,7 @@ public class StreamFaultTests
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(40);
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Writes_from_across_a_network_partition_are_emitted_after_it_heals()
     {
         using var scenario = Scenario.Start(Engine);
@@ -37,7 +37,7 @@ public class StreamFaultTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Write_that_reaches_its_replicas_as_a_hint_is_emitted_once_as_created()
     {
         // Anti-entropy could bring the write to the last replica before the watch starts.

@@ -76,7 +76,7 @@ public class WatchedChangesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Events_of_a_key_stay_in_order_when_a_stream_resumes_after_its_node_crashes()
     {
         using var scenario = Scenario.Start(Engine);
@@ -116,7 +116,7 @@ public class WatchedChangesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Watch_resumes_on_another_node_ten_minutes_after_its_node_crashed()
     {
         using var scenario = Scenario.Start(Engine);

@@ -8,7 +8,7 @@ namespace DaprDynamo.UnitTests.Architecture;
 /// The folders of each project form layers, listed here from the bottom up. A folder uses only those before it in the list. The files
 /// in the project's root folder are the top layer, unless the list places that folder elsewhere.
 /// </summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public partial class LayerTests
 {
     private const string Client = "DaprDynamo.Client";

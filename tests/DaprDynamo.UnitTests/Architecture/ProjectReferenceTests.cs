@@ -3,7 +3,7 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Architecture;
 
 /// <summary>Checks that each project depends only on the projects that the design allows.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public class ProjectReferenceTests
 {
     private static readonly Dictionary<string, string[]> AllowedDependencies = new(StringComparer.Ordinal)

@@ -64,7 +64,7 @@ public sealed class UsageCounterTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Million_keys_in_as_many_folders_leave_only_the_largest_in_memory()
     {
         const int KeyCount = 1_000_000;

@@ -90,7 +90,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Member_that_the_client_cannot_reach_gets_no_request()
     {
         // The nodes are in a private network, and only n1 has a public address.
@@ -117,7 +117,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Token_sent_over_https_is_not_sent_to_members_over_http()
     {
         var nodes = new ScriptedNodes { AddressOf = static id => $"http://{id}.open" };
@@ -129,7 +129,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Client_uses_configured_nodes_when_discovery_is_unavailable()
     {
         var nodes = new ScriptedNodes { SupportsDiscovery = false };

@@ -82,7 +82,7 @@ public sealed class SlowNodeTests : IAsyncLifetime
     [Theory]
     [InlineData("GET")]
     [InlineData("POST")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Client_learns_to_avoid_a_frozen_node_even_if_all_calls_to_it_are_cancelled(string method)
     {
         _nodes.Frozen["n2"] = true;

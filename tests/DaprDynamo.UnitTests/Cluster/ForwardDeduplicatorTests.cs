@@ -32,7 +32,7 @@ public class ForwardDeduplicatorTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Deduplicator_accepts_110000_operations_without_keeping_their_values_in_memory()
     {
         var deduplicator = new ForwardDeduplicator(_clock, new());

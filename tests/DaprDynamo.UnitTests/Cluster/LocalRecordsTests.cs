@@ -55,7 +55,7 @@ public sealed class LocalRecordsTests : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Only_the_designated_classes_call_the_write_methods_of_the_record_store()
     {
         string[] changes =

@@ -35,7 +35,7 @@ public sealed class PackingTests
     [InlineData(1)]
     [InlineData(8)]
     [InlineData(60)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Packed_instance_equals_a_dictionary_under_saves_resets_and_purges(int headLimitBytes)
     {
         var packer = new WorkflowPacker(headLimitBytes);
@@ -59,7 +59,7 @@ public sealed class PackingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Read_during_saves_returns_for_each_key_a_value_that_it_had_meanwhile()
     {
         var packer = new WorkflowPacker(headLimitBytes: 20);
@@ -89,7 +89,7 @@ public sealed class PackingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Head_stays_below_4_KiB_and_most_saves_are_single_writes_up_to_the_load_limit()
     {
         int[] eventSizes = [27, 43, 83];

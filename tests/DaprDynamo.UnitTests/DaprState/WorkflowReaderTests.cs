@@ -20,7 +20,7 @@ public sealed class WorkflowReaderTests
     private readonly FakeStateSource _source = new();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Status_from_the_end_of_a_history_is_that_of_a_replay()
     {
         var random = new Random(TestSeed.Value);
@@ -49,7 +49,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Transactions_between_any_two_reads_never_show_a_false_status_or_an_error()
     {
         var random = new Random(TestSeed.Value);
@@ -124,7 +124,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Damaged_values_never_break_the_reader_the_decoder_or_the_tool()
     {
         var random = new Random(TestSeed.Value);
@@ -190,7 +190,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Row_of_a_long_history_reads_few_events_and_a_refresh_only_the_new_ones()
     {
         const int Width = 20_000;

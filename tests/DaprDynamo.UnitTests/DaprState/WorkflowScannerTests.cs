@@ -18,7 +18,7 @@ public sealed class WorkflowScannerTests
     private readonly FakeStateSource _source = new();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task First_page_among_100000_instances_costs_as_much_as_among_1000()
     {
         var values = new TestWorkflow("", events: End()).Save();
@@ -90,7 +90,7 @@ public sealed class WorkflowScannerTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Page_that_follows_changes_equals_a_new_one()
     {
         var random = new Random(TestSeed.Value);

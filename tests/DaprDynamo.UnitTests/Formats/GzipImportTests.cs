@@ -29,7 +29,7 @@ public sealed class GzipImportTests
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Concatenated_files_from_a_pipe_give_all_their_records(int seed)
     {
         var random = new Random(seed);

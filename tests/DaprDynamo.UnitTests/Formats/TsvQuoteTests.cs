@@ -30,7 +30,7 @@ public sealed class TsvQuoteTests
     [Theory]
     [InlineData("\"a\" b")]
     [InlineData("\"unclosed")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Pipe_that_is_larger_than_a_record_is_read_again_to_its_end(string first)
     {
         var rows = Enumerable.Range(2, 20).Select(id => $"{id}\t{new string('x', 1_000_000)}\n");

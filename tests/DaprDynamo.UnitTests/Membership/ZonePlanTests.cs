@@ -232,7 +232,7 @@ public class ZonePlanTests(ITestOutputHelper output)
     [InlineData("abcdabcd", 256)]
     [InlineData("abcabcabcabc", 256)]
     [InlineData("abcabcabcabcabcabcabcabc", 1024)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Rebalance_evens_out_the_replicas_within_each_zone(string zones, int partitions)
     {
         var ring = Unzoned(zones.Length, partitions);

@@ -18,7 +18,7 @@ public class PatchModelTests
     private readonly Random _random = new(TestSeed.Value);
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void JSON_Patch_has_the_result_of_the_model_or_fails_at_the_same_operation()
     {
         var outcomes = new HashSet<(string, bool)>();

@@ -72,7 +72,7 @@ public class PatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Large_value_takes_many_small_changes_but_not_many_large_ones()
     {
         var value = $$"""{"a":{{Repeat("0", 500_000)}}}""";
@@ -86,7 +86,7 @@ public class PatchTests
     [Theory]
     [InlineData("""{"op":"remove","path":"/0"}""")]
     [InlineData("""{"op":"add","path":"/0","value":1}""")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Changes_at_the_start_of_a_long_list_count_their_shifts_but_stay_cheap(string operation)
     {
         var list = Encoding.UTF8.GetBytes(Repeat("0", 500_000));

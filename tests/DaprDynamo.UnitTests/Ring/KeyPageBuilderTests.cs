@@ -16,7 +16,7 @@ public sealed class KeyPageBuilderTests
     [InlineData("|", "||")]
     [InlineData("a/", "\U0010FFFF")]
     [InlineData("a", "")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Pages_list_each_key_and_each_folder_with_a_live_key_once(string prefix, string delimiter)
     {
         for (var seed = 0; seed < 200; seed++)

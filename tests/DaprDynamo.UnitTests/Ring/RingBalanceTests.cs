@@ -12,7 +12,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1024, 64)]
     [InlineData(256, 12)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Joins_keep_the_balance_and_move_little_data(int partitions, int maxMembers)
     {
         var space = new PartitionSpace(partitions);
@@ -40,7 +40,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Ring_stays_balanced_and_moves_little_data_when_members_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -74,7 +74,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Ring_stays_balanced_when_members_both_join_and_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -104,7 +104,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Rebalance_restores_the_balance_after_members_fail(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -135,7 +135,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Every_partition_has_one_replica_in_each_of_three_equally_sized_zones()
     {
         var space = new PartitionSpace(1024);

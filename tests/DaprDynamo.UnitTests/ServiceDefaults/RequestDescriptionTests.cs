@@ -91,7 +91,7 @@ public sealed class RequestDescriptionTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Request_counts_as_a_read_only_if_a_node_sees_no_write_in_it()
     {
         foreach (var sample in Samples())

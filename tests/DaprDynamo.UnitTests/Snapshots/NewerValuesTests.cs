@@ -35,7 +35,7 @@ public class NewerValuesTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task OpenAPI_document_lists_the_values_of_enums()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?>());

@@ -37,7 +37,7 @@ public sealed class CorruptKeyTests : IDisposable
     [InlineData(PartitionOffset, 0x04, 200)]
     [InlineData(PartitionOffset, 0x40, 2000)]
     [InlineData(PartitionOffset, 0x80, 200)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Paged_scan_restores_a_corrupt_key_and_misses_no_row(int offset, byte mask, int valueSize)
     {
         var value = new string('v', valueSize);
@@ -138,7 +138,7 @@ public sealed class CorruptKeyTests : IDisposable
     [InlineData(0, 0x80)]
     [InlineData(0, 0x01)]
     [InlineData(PartitionOffset, 0x02)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Lookup_misses_no_record_although_a_key_is_corrupt(int offset, byte mask)
     {
         await FillAsync("old");

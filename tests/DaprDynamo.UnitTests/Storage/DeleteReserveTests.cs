@@ -45,7 +45,7 @@ public sealed class DeleteReserveTests : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Large_transaction_of_deletes_fits_after_values_and_their_promises_are_rejected(bool isInMemory)

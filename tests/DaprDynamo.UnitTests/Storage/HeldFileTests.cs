@@ -14,7 +14,7 @@ public sealed class HeldFileTests
     [Theory]
     [InlineData("records-0.log")]
     [InlineData("store.db")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Held_file_is_named_and_not_called_corrupt(string name)
     {
         using var killed = await CrashAfterWriteAsync();

@@ -57,7 +57,7 @@ public sealed class KeyIndexRebuilderTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Store_serves_writes_and_listings_after_each_step_and_resumes_there()
     {
         await CreateAsync(5, async store =>
@@ -94,7 +94,7 @@ public sealed class KeyIndexRebuilderTests : IDisposable
     [InlineData(800)]
     [InlineData(1_500)]
     [InlineData(5_000)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Migration_reuses_the_space_of_the_values_that_it_moves(int valueSizeBytes)
     {
         await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 4_000_000 / valueSizeBytes), Write(new('x', valueSizeBytes))));
@@ -142,7 +142,7 @@ public sealed class KeyIndexRebuilderTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Corrupt_rows_neither_block_the_migration_nor_become_valid()
     {
         await CreateAsync(5, store => Task.WhenAll(Numbered("k/", 100).Select(key =>
@@ -177,7 +177,7 @@ public sealed class KeyIndexRebuilderTests : IDisposable
     [InlineData("é/", 500)]
     [InlineData("é/001", 1)]
     [InlineData("\U0001F600/", 100)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Listing_before_the_migration_merges_the_records_with_newer_writes(string? prefix, int limit)
     {
         Key[] keys = [.. Numbered("a/", 400), .. Numbered("é/", 1200), .. Numbered("\uFFEE/", 200), .. Numbered("\U0001F600/", 400)];

@@ -38,7 +38,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("values_size_bytes = 1")]
     [InlineData("changed_at_ms = 7")]
     [InlineData("expires_at_ms = 1")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Listing_that_meets_a_corrupt_row_is_right_and_starts_a_rebuild(string assignmentSql)
     {
         await FillAsync();
@@ -77,7 +77,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Ranges_of_flushed_and_newer_keys_agree_with_a_sorted_set(bool hasIndex)
     {
         var model = new RangeModel(Space, new Random(TestSeed.Value));
@@ -99,7 +99,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Reverse_scan_passes_30000_deleted_keys_at_the_end_of_its_range(bool hasIndex)
     {
         await FillAsync(count: 30_010);
@@ -115,7 +115,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("startup")]
     [InlineData("listing")]
     [InlineData("write")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Corrupt_page_fails_no_request_and_no_restart(string foundBy)
     {
         await FillAsync();
@@ -151,7 +151,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Deletes_let_the_rebuild_continue_on_a_nearly_full_disk(bool canShrink)
     {
         await FillAsync();
@@ -180,7 +180,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Writes_that_bypassed_a_corrupt_index_are_listed_after_a_crash()
     {
         await FillAsync();
@@ -206,7 +206,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("DELETE FROM live_keys", 1000)]
     [InlineData($"DELETE FROM records WHERE {OneKeySql}", 999)]
     [InlineData($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}", 1000)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scrub_finds_an_index_that_differs_from_the_records(string sql, int keyCount)
     {
         await FillAsync();
@@ -220,7 +220,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scrub_accepts_an_index_that_writes_and_flushes_are_changing()
     {
         await FillAsync();

@@ -33,7 +33,7 @@ public sealed class ReadCostTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Lookups_and_listings_do_not_read_neighbouring_large_values(bool isMigrated)
     {
         Needs.Linux("it reads the I/O counters of a thread");
@@ -73,7 +73,7 @@ public sealed class ReadCostTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Listing_does_not_read_tombstones()
     {
         Needs.Linux("it reads the I/O counters of a thread");
@@ -88,7 +88,7 @@ public sealed class ReadCostTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Start_repair_and_expiry_read_only_their_part_of_the_index()
     {
         Needs.Linux("it reads the I/O counters of a thread");

@@ -30,7 +30,7 @@ public sealed class RecordIndexTests : IDisposable
     [InlineData(2, SmallLogSizeBytes)]
     [InlineData(3, SmallLogSizeBytes)]
     [InlineData(4, 1 << 20)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Index_agrees_with_the_records_through_changes_flushes_and_kills(int seed, int logSizeBytes)
     {
         var random = new Random(seed);
@@ -61,7 +61,7 @@ public sealed class RecordIndexTests : IDisposable
     [Theory]
     [InlineData(5)]
     [InlineData(7)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Migration_builds_the_index_while_records_change(int format)
     {
         var random = new Random(format);
@@ -108,7 +108,7 @@ public sealed class RecordIndexTests : IDisposable
     [InlineData("DELETE FROM partition_totals WHERE partition = 1")]
     [InlineData("UPDATE partition_totals SET reapable = 0")]
     [InlineData($"DELETE FROM records WHERE {OneKeySql}; DELETE FROM live_keys WHERE {OneKeySql}")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scrub_finds_an_index_that_differs_from_the_records_and_rebuilds_it(string sql)
     {
         await FillAsync();

@@ -30,7 +30,7 @@ public sealed class RowFilterTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(64 * 1024)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Rows_written_before_during_and_after_a_build_are_found(int maxLogSizeBytes)
     {
         await using var store = await OpenAsync(maxLogSizeBytes);
@@ -79,7 +79,7 @@ public sealed class RowFilterTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Closed_store_answers_no_lookup_from_its_filters()
     {
         var store = await OpenAsync(maxLogSizeBytes: 0);
@@ -93,7 +93,7 @@ public sealed class RowFilterTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Filter_contains_the_key_of_a_row_whose_partition_was_corrupt()
     {
         const byte Partition = 5;
@@ -114,7 +114,7 @@ public sealed class RowFilterTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Corrupt_position_of_one_receipt_hides_no_other_receipt()
     {
         var keys = Numbered("k/", 500).Where(key => Space.PartitionOf(key) == 5).OrderBy(key => key.RingPosition).ToList();

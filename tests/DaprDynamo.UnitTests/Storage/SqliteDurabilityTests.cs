@@ -118,7 +118,7 @@ public sealed class SqliteDurabilityTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Folder_in_use_is_rejected_with_its_path_in_the_message()
     {
         var store = await OpenAsync();

@@ -227,7 +227,7 @@ public sealed class SqliteFaultTests : IDisposable
     [InlineData(
         "UPDATE records SET versions = (SELECT versions FROM records WHERE key = CAST('k43' AS BLOB)) WHERE key = CAST('k42' AS BLOB)")]
     [InlineData("UPDATE records SET versions = x'01' WHERE key = CAST('k42' AS BLOB)")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Record_with_an_externally_modified_column_is_reported_as_corrupt(string sql)
     {
         await FillAsync();

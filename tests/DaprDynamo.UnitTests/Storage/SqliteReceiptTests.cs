@@ -87,7 +87,7 @@ public sealed class SqliteReceiptTests : IDisposable
     [InlineData(0, 0x20)]
     [InlineData(7, 0x01)]
     [InlineData(8, 0x40)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Corrupt_key_of_a_receipt_hides_no_receipt_from_lookups_or_transfers(int offset, byte mask)
     {
         List<Key> keys = [.. StoreKeys.Numbered("key/", 20).OrderBy(static key => key.RingPosition)];

@@ -32,7 +32,7 @@ public sealed class StoreSizeTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Idle_store_shrinks_its_file_after_deletes(bool isKilledAfterDeletes)
     {
         await using (var filled = Open(_folder))
@@ -55,7 +55,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Deletes_reach_the_database_only_as_fast_as_it_shrinks()
     {
         // One chunk of the flush frees 8 MiB, and all of them 56 MiB.
@@ -83,7 +83,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Large_file_shrinks_before_a_quarter_of_it_is_unused()
     {
         await using (var filled = Open(_folder))
@@ -113,7 +113,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Full_disk_keeps_a_reserve_with_which_deletes_free_space()
     {
         await using var store = SqliteStoreFactory.Open(
@@ -135,7 +135,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Small_file_on_a_nearly_full_disk_returns_the_space_of_removed_records()
     {
         var keys = StoreKeys.Numbered("small-", 10_000).ToList();
@@ -208,7 +208,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
     {
         await using (var store = Open(_folder))

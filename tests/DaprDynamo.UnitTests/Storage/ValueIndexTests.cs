@@ -41,7 +41,7 @@ public sealed class ValueIndexTests : IDisposable
     [InlineData(0)]
     [InlineData(32 * 1024)]
     [InlineData(16 * Mebibyte)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scans_find_all_matches_among_seeded_writes_builds_and_kills(int? logSizeBytes)
     {
         var random = new Random(TestSeed.Value);
@@ -187,7 +187,7 @@ public sealed class ValueIndexTests : IDisposable
     [InlineData($"DELETE FROM value_terms WHERE {OneKeySql}", true)]
     [InlineData("UPDATE value_indexes SET path = CAST('@.size' AS BLOB)", false)]
     [InlineData(null, false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Corrupt_index_is_bypassed_and_built_again(string? damageSql, bool needsScrub)
     {
         await FillAsync();
@@ -212,7 +212,7 @@ public sealed class ValueIndexTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scrub_during_flushes_takes_no_index_for_corrupt()
     {
         await FillAsync();
@@ -241,7 +241,7 @@ public sealed class ValueIndexTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Index_that_is_added_during_a_bulk_load_has_all_its_keys()
     {
         await using var store = Open(logSizeBytes: 256 * 1024);

@@ -29,7 +29,7 @@ public class CarrierTests
     [Theory]
     [InlineData("tcp")]
     [InlineData("grpc")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Concurrent_multi_megabyte_requests_and_responses_arrive_intact(string kind)
     {
         await using var host = await Host.StartAsync(kind, new ReplicaRead(Large));

@@ -61,7 +61,7 @@ public class RecordedMessageTests
 
     /// <summary>A round trip hides a shared number, because a release reads two fields in the order in which it wrote them.</summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void No_two_fields_of_a_message_share_a_number()
     {
         var later = Enumerable.Range(0, 50).SelectMany(static seed => new MessageGenerator((ulong)seed).LaterMessages());

@@ -144,7 +144,7 @@ public class DottedVersionVectorSetTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Causal_contexts_stay_small_when_clients_write_at_random(int seed)
     {
         const int actors = 3;

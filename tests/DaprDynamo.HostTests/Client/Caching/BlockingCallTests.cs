@@ -69,7 +69,7 @@ public sealed class BlockingCallTests(CacheStore store) : IClassFixture<CacheSto
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Blocking_call_is_hedged_if_a_node_never_responds()
     {
         await store.Cache().SetAsync("hedged", [1]);

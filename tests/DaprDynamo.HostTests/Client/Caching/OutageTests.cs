@@ -34,7 +34,7 @@ public sealed class OutageTests : IDisposable
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Cache_fails_without_a_request_during_an_outage_and_then_recovers(bool isFrozen, bool usesBaseAddress)
     {
         Start(usesBaseAddress, timeoutMs: isFrozen ? 100 : LongTimeouts.ClientTimeoutMs);

@@ -87,7 +87,7 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Health_check_of_a_named_client_needs_a_quorum()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?>

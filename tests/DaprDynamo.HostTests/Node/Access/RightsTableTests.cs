@@ -15,7 +15,7 @@ public sealed class RightsTableTests(ScopedCluster cluster)
 
     [Theory]
     [MemberData(nameof(Endpoints))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Every_option_of_an_endpoint_needs_its_right(KeyEndpoint endpoint, bool isThroughPortal)
     {
         var cases =

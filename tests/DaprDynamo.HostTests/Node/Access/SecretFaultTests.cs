@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.Access;
 
 /// <summary>While the secrets have a fault, the routes of nodes and portal that have no token are closed.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class SecretFaultTests : IDisposable
 {
     private const string Client = """{"Dynamo":{"Clients":{"a":{"Tokens":["a"],"Read":["*"]}}}}""";

@@ -52,7 +52,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task First_token_ends_anonymous_watches()
     {
         _secrets.Write(("secrets.json", "{}"));
@@ -70,7 +70,7 @@ public sealed class TokenReloadTests : IDisposable
     [InlineData("Dynamo__Zone", "west", "Dynamo:Zone takes effect only after a restart")]
     [InlineData("Dynamo__ClusterToken", "added", "needs a restart")]
     [InlineData("clients.json", """{"Dynamo": {"ApiToken": """, "not valid JSON")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Invalid_edit_keeps_the_old_tokens_and_warns(string name, string? content, string warning)
     {
         _secrets.Write(("Dynamo__ApiToken", "old"));
@@ -85,7 +85,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Mistakes_of_other_teams_block_no_revocation_and_grant_nothing()
     {
         _secrets.Write(
@@ -126,7 +126,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task New_broken_file_disables_no_client_and_an_emptied_file_revokes_its_own()
     {
         _secrets.Write(("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["a"],"Read":["*"]}}}}"""));
@@ -147,7 +147,7 @@ public sealed class TokenReloadTests : IDisposable
     [Theory]
     [InlineData(false, 404)]
     [InlineData(true, 401)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stale_copy_revives_no_token_while_its_original_is_broken(bool isBrokenAtStart, int currentStatus)
     {
         const string Current = """{"Dynamo":{"Clients":{"a":{"Tokens":["current"],"Read":["*"]}}}}""";
@@ -167,7 +167,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Clock_stays_valid_while_its_cluster_token_is_accepted()
     {
         _secrets.Write(("Dynamo__ClusterToken", "old"));
@@ -190,7 +190,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Secret_that_Kubernetes_swaps_through_a_symbolic_link_is_reloaded()
     {
         Needs.Unix("Kubernetes mounts secrets through symbolic links");

@@ -11,7 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.Access;
 
 /// <summary>How a node reads clients and tokens at startup.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class TokenSettingsTests
 {
     private const string Secret = "top-secret-value";

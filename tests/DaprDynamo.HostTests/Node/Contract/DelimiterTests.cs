@@ -38,7 +38,7 @@ public sealed class DelimiterTests(ContractNodes nodes)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Page_that_large_values_shorten_leaves_later_folders_to_the_next()
     {
         await CreateAsync($"\"{new string('x', 1_000_000)}\"", "a", "c", "e", "g", "i");

@@ -82,7 +82,7 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Quorum_of_one_lists_and_deletes_keys_while_the_default_quorum_is_unavailable()
     {
         await using var cluster = await TestCluster.StartAsync(2);

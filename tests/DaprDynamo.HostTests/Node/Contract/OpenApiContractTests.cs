@@ -93,7 +93,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Watch_events_match_the_OpenAPI_schema()
     {
         await using var cluster = await TestCluster.StartAsync(1);

@@ -40,7 +40,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock .traceId")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
     [InlineData(KeyEndpoint.BatchDelete, ".quorum .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Every_option_takes_effect_or_is_rejected_without_changing_data(KeyEndpoint endpoint, string obeyed, string harmless)
     {
         var cases =

@@ -70,7 +70,7 @@ public sealed class RequestBodyTests(ContractNodes nodes)
     /// Guards against a check for duplicate JSON properties that takes quadratic time. For this body, it would take minutes and time out.
     /// </summary>
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Batch_operation_with_many_unknown_properties_reports_only_the_first_one()
     {
         var map = string.Join(',', Enumerable.Range(0, 340_000).Select(i => $"\"k{i:D6}\":1"));

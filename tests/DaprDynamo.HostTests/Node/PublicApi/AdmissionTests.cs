@@ -14,7 +14,7 @@ namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Keeps requests in flight on one of two nodes by holding its messages, and checks what other requests get.</summary>
 [Collection(WholeProcessCollection.Name)]
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class AdmissionTests : IAsyncLifetime
 {
     private const string Heavy = "heavy";

@@ -13,7 +13,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>A list that too few replicas have served names the cause.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class IncompleteListTests
 {
     [Theory]

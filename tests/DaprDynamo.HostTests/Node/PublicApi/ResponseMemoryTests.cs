@@ -16,7 +16,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Batches, listings and single-key requests on a node that has memory for only one full response.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class ResponseMemoryTests
 {
     private const int ShortTimeoutMs = 200;

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class UnknownTimeResponseTests
 {
     private static readonly Dictionary<string, string?> Settings = new()

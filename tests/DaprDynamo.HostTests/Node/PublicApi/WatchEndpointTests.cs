@@ -83,7 +83,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stopping_node_ends_streams_and_long_polls()
     {
         await using var node = await StartAsync();
@@ -92,7 +92,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_that_has_left_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(4);
@@ -106,7 +106,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_that_cannot_reach_its_peers_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(3);

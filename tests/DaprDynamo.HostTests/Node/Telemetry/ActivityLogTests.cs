@@ -20,7 +20,7 @@ public sealed class ActivityLogTests
     private const string TraceId = "4bf92f3577b34da6a3ce929d0e0e4736";
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Summary_counts_requests_by_operation_and_outcome()
     {
         var seq = await RunAsync(async node =>
@@ -184,7 +184,7 @@ public sealed class ActivityLogTests
     [Theory]
     [InlineData("Information", false)]
     [InlineData("Debug", true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task IsLogged_of_a_request_event_reflects_the_configured_log_level(string level, bool isLogged)
     {
         await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?>

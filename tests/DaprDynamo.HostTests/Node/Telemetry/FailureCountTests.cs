@@ -18,7 +18,7 @@ public sealed class FailureCountTests
     [InlineData("GET", "/v1/a?wait=1", false, "get Unavailable")]
     [InlineData("GET", "/v1?prefix=a", false, "list Unavailable")]
     [InlineData("DELETE", "/v1?prefix=a", false, "deletePrefix Unavailable")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_503_of_a_node_that_is_not_serving_reaches_the_alerts_metric(
         string method, string path, bool namesCluster, string expected)
     {

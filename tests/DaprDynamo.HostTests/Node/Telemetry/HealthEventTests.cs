@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Node.Telemetry;
 public sealed class HealthEventTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_reports_a_peer_that_stops_responding_but_none_that_has_yet_to_start()
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

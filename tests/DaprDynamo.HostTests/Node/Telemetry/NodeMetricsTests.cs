@@ -28,7 +28,7 @@ public sealed class NodeMetricsTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Metrics_show_keys_disk_use_and_readiness()
     {
         using var folder = new TempFolder();

@@ -21,7 +21,7 @@ public sealed class RequestStatisticsTests : IDisposable
     public void Dispose() => _meter.Dispose();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_counts_a_batch_a_listing_and_a_watch_as_what_they_are()
     {
         await using var cluster = await TestCluster.StartAsync(1);

@@ -98,7 +98,7 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Transaction_is_one_event_with_its_phases_and_a_rejection_is_counted()
     {
         const string Body = """{"atomic":true,"operations":[{"create":"t/1","value":1},{"create":"t/2","value":2}]}""";
@@ -149,7 +149,7 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Watch_is_traced_as_long_lived_when_it_ends()
     {
         var traceId = ActivityTraceId.CreateRandom().ToHexString();

@@ -62,7 +62,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("GET", "evil.example", null, HttpStatusCode.Forbidden)]
     [InlineData("PUT", null, "http://evil.example", HttpStatusCode.Forbidden)]
     [InlineData("GET", null, "http://evil.example", HttpStatusCode.OK)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_without_a_token_rejects_unknown_hosts_and_cross_origin_writes(
         string method, string? host, string? origin, HttpStatusCode expected)
     {
@@ -98,7 +98,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
         Assert.Equal(expected, await SendAsync(HttpMethod.Get, token, WithTokens));
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Read_only_portal_rejects_writes()
     {
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(HttpMethod.Put, "operators-secret", [.. WithTokens, "--read-only"]));
@@ -128,7 +128,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("null", HttpStatusCode.Forbidden)]
     [InlineData(null, HttpStatusCode.OK)]
     [InlineData("", HttpStatusCode.OK)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Hub_rejects_cross_origin_requests_with_a_sign_in_cookie(string? origin, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -147,7 +147,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("operators-secret", null, HttpStatusCode.ServiceUnavailable)]
     [InlineData("operators-secret", "http://127.0.0.1:1", HttpStatusCode.Forbidden)]
     [InlineData("viewers-secret", null, HttpStatusCode.Forbidden)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Write_with_a_cookie_requires_an_operator_and_the_same_origin(string token, string? origin, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -162,7 +162,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("/v1/cart")]
     [InlineData("/cluster")]
     [InlineData(HubPath)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Invalid_bearer_tokens_do_not_lock_out_a_valid_one(string path)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -240,7 +240,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [Theory]
     [InlineData("/v1/cart%2Fada", "delete key cart/ada")]
     [InlineData("/v1?prefix=cart%2F", "delete keys matching ?prefix=cart/")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Changes_through_the_API_are_audited(string target, string what)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

@@ -33,7 +33,7 @@ public sealed class ConnectionCheckTests
     [InlineData("/_blazor/negotiate", null, true)]
     [InlineData("/sign-in", null, true)]
     [InlineData("/sign-in", "cross-site", false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Origin_mismatch_error_suggests_a_proxy_fix_except_for_cross_site_requests(
         string path, string? site, bool mentionsHostHeader)
     {

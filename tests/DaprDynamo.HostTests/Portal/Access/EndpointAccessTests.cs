@@ -15,7 +15,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_endpoint_of_a_portal_with_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -73,7 +73,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_endpoint_of_a_portal_with_single_sign_on_admits_only_the_expected_roles()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -125,7 +125,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_endpoint_of_a_portal_without_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -211,7 +211,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_without_tokens_allows_each_kind_of_caller_only_the_expected_endpoints()
     {
         await using var node = await TestNode.StartAsync();

@@ -4,7 +4,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests the portal behind a sign-on proxy, which adds its own bearer token to every request of a browser.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class ForeignBearerTests
 {
     private const string Token = "0123456789abcdef0123456789abcdef";

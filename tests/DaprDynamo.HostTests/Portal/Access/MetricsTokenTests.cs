@@ -15,7 +15,7 @@ public sealed class MetricsTokenTests
     [InlineData("/v1/a", "scrape", HttpStatusCode.Unauthorized)]
     [InlineData("/keys", "scrape", HttpStatusCode.Unauthorized)]
     [InlineData("/hubs/cluster", "scrape", HttpStatusCode.Unauthorized)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Metrics_token_grants_access_to_metrics_only(string path, string token, HttpStatusCode expected)
     {
         await using var portal = await StartAsync();

@@ -35,7 +35,7 @@ public sealed class MonitorRoleTests(TestIdentityProvider provider) : IClassFixt
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task No_page_shows_a_monitor_the_key_that_a_viewer_sees()
     {
         await using var node = await TestNode.StartAsync();
@@ -63,7 +63,7 @@ public sealed class MonitorRoleTests(TestIdentityProvider provider) : IClassFixt
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_hub_method_and_group_admits_only_the_expected_roles()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);

@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests single sign-on against the differences between providers, and their faults.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class OidcProviderTests : IAsyncLifetime
 {
     private const string SignedIn = "/cluster";

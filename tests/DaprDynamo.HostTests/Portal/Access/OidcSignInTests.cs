@@ -11,7 +11,7 @@ namespace DaprDynamo.HostTests.Portal.Access;
 public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task User_gets_the_highest_granted_role_and_the_audit_log_names_the_person()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);
@@ -30,7 +30,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Failed_sign_in_leads_to_an_explanation_and_grants_nothing()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);
@@ -49,7 +49,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Wrong_client_secret_is_reported_without_its_value()
     {
         await using var portal = await PortalUnderTest.StartAsync(
@@ -62,7 +62,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Return_URL_cannot_leave_the_portal_or_renew_a_key()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);
@@ -76,7 +76,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Activity_does_not_extend_a_single_sign_on()
     {
         var clock = new ShiftedClock();
@@ -92,7 +92,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sign_in_survives_a_restart_but_not_a_new_sign_in_or_changed_roles()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);
@@ -115,7 +115,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Token_sign_in_works_while_the_provider_is_down(bool hangs)
     {
         // A bound socket refuses connections. Once it listens, it accepts them but never responds.

@@ -58,7 +58,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     private static readonly string[] BatchVerbs = ["get", "create", "put", "patch", "delete", "check"];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Each_key_API_option_has_the_expected_effect_for_each_kind_of_caller()
     {
         var rows = new List<(string Operation, string Option, string Outcomes)>();

@@ -131,7 +131,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sign_in_redirect_removes_the_ttl_parameter()
     {
         await using var portal = await PortalUnderTest.StartAsync("--Portal:Token=operators-secret");
@@ -161,7 +161,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Renewals_are_audited_and_reads_are_not()
     {
         await using var portal = await PortalUnderTest.StartAsync(

@@ -11,7 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests the portal behind a reverse proxy that serves it under a path prefix.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed partial class ReverseProxyTests
 {
     private const string Token = "operators-secret";

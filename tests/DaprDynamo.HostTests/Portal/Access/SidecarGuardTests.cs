@@ -20,7 +20,7 @@ public sealed class SidecarGuardTests
     [InlineData("GET", "/cluster", "dapr-api-token: any")]
     [InlineData("POST", HubPath, Caller)]
     [InlineData("POST", "/_blazor/negotiate?negotiateVersion=1", Caller)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_without_a_token_denies_pages_and_hub_to_sidecar_callers(string method, string path, string header)
     {
         await using var portal = await PortalUnderTest.StartAsync();
@@ -34,7 +34,7 @@ public sealed class SidecarGuardTests
     [InlineData("DELETE", "/v1/cart", HttpStatusCode.ServiceUnavailable)]
     [InlineData("GET", "/openapi/v1.json", HttpStatusCode.OK)]
     [InlineData("GET", "/healthz/live", HttpStatusCode.OK)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Key_API_works_through_a_sidecar_without_a_token(string method, string path, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync();
@@ -67,7 +67,7 @@ public sealed class SidecarGuardTests
     [InlineData("dapr-caller-app-id: shop", HttpStatusCode.Unauthorized)]
     [InlineData("dapr-caller-app-id: shop|dapr-api-token: wrong", HttpStatusCode.Unauthorized)]
     [InlineData("dapr-caller-app-id: shop|dapr-api-token: right", HttpStatusCode.ServiceUnavailable)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sidecar_calls_require_the_app_token(string headers, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(AppToken);

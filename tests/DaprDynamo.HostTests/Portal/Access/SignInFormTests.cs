@@ -9,7 +9,7 @@ public sealed class SignInFormTests
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sign_in_returns_to_the_requested_page()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -31,7 +31,7 @@ public sealed class SignInFormTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sign_in_works_from_an_allowed_origin()
     {
         await using var portal = await PortalUnderTest.StartAsync([.. WithTokens, "--AllowedOrigins=http://portal.example"]);
@@ -53,7 +53,7 @@ public sealed class SignInFormTests
     [Theory]
     [InlineData("%2Fkeys%3Fkey%3D%D0%BA%D0%BB%D1%8E%D1%87", "/keys?key=%D0%BA%D0%BB%D1%8E%D1%87")]
     [InlineData("%2Fk%0D%0AX-Header%3A%20x", "/k%0D%0AX-Header:%20x")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Sign_in_redirect_escapes_non_ASCII_and_control_characters(string sent, string expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -63,7 +63,7 @@ public sealed class SignInFormTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Failed_sign_ins_do_not_lock_out_a_valid_token()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

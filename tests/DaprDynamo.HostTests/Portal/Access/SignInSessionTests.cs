@@ -5,7 +5,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;
 
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class SignInSessionTests
 {
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];

@@ -24,7 +24,7 @@ public sealed class StreamRevocationTests
     [InlineData("sign-out")]
     [InlineData("expiry")]
     [InlineData("new sign-in")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Streams_close_when_their_session_ends_and_cannot_reconnect(string cause)
     {
         await using var node = await ScriptedNode.StartAsync(WaitForChangeAsync);
@@ -76,7 +76,7 @@ public sealed class StreamRevocationTests
     [Theory]
     [InlineData(0)]
     [InlineData(7)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Request_with_a_revoked_cookie_gets_401_and_does_not_set_a_cookie(int ageHours)
     {
         await using var node = await ScriptedNode.StartAsync(WaitForChangeAsync);

@@ -34,7 +34,7 @@ public sealed class TokenReloadTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Revoking_a_portal_token_or_a_client_ends_its_watches()
     {
         _secrets.Write(("Portal__Token", "new"), ("Portal__AcceptedTokens__0", "old"));
@@ -54,7 +54,7 @@ public sealed class TokenReloadTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Deleted_operator_token_does_not_open_the_portal()
     {
         _secrets.Write(("Portal__Token", "old"));
@@ -74,7 +74,7 @@ public sealed class TokenReloadTests : IAsyncLifetime
     [InlineData("--Portal:ReadOnly=false", "revoked", "Accept: */*", 401)]
     [InlineData("--Portal:ReadOnly=false", "api", "Accept: */*", 201)]
     [InlineData("--Portal:ReadOnly=true", "cart", "Accept: */*", 403)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Client_never_gets_the_rights_of_the_portal(string setting, string token, string header, int status)
     {
         await StartPortalAsync(setting);
@@ -86,7 +86,7 @@ public sealed class TokenReloadTests : IAsyncLifetime
     [Theory]
     [InlineData("--Portal:ReadOnly=false")]
     [InlineData("--Portal:Token=operator")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Token_of_a_client_in_a_browser_with_an_unrelated_cookie_is_kept(string setting)
     {
         var token = new string('x', 32);
@@ -102,7 +102,7 @@ public sealed class TokenReloadTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Discovery_request_of_a_client_is_not_a_wrong_guess()
     {
         var portal = await StartPortalAsync("--Portal:Token=operator");

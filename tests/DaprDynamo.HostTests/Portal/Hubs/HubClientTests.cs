@@ -12,7 +12,7 @@ namespace DaprDynamo.HostTests.Portal.Hubs;
 public sealed class HubClientTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Client_watching_traces_receives_each_request()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -34,7 +34,7 @@ public sealed class HubClientTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Client_receives_every_key_of_a_batch_and_the_read_of_an_open_long_poll()
     {
         const int batchSize = 150;

@@ -33,7 +33,7 @@ public sealed class ForeignNodeTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_switches_to_a_cluster_that_was_recreated_at_its_configured_address()
     {
         await using var nodes = await TestCluster.StartAsync(1);

@@ -47,7 +47,7 @@ public sealed class KnownNodesFileTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Restarted_portal_uses_saved_members_when_its_configured_node_is_down()
     {
         await using var cluster = await TestCluster.StartAsync(3);

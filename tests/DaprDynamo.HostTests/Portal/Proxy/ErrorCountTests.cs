@@ -18,7 +18,7 @@ public sealed class ErrorCountTests
     private const string StrongRead = "/v1/cart?consistency=strong";
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Portal_shows_each_error_that_a_client_got_exactly_once()
     {
         await using var cluster = await TestCluster.StartAsync(
@@ -72,7 +72,7 @@ public sealed class ErrorCountTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Failed_request_of_a_page_counts_as_an_error()
     {
         await using var node = await ScriptedNode.StartAsync(context => FailAsync(context, 507, ProblemTypes.StoreFull));

@@ -15,7 +15,7 @@ namespace DaprDynamo.HostTests.Portal.Proxy;
 public sealed class ErrorTraceTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Errors_are_found_by_their_ID_although_no_node_reports_them()
     {
         var node = await ScriptedNode.StartAsync(FailAsync);
@@ -56,7 +56,7 @@ public sealed class ErrorTraceTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Error_that_a_node_returns_to_a_page_is_found_by_its_ID()
     {
         await using var node = await ScriptedNode.StartAsync(FailAsync);

@@ -14,7 +14,7 @@ namespace DaprDynamo.HostTests.Portal.Proxy;
 public sealed class ProxyLimitTests
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Request_over_the_rate_limit_gets_429_with_Retry_After()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));
@@ -71,7 +71,7 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Stalled_response_is_aborted_after_the_proxy_timeout()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>
@@ -86,7 +86,7 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Siblings_that_can_never_fit_in_memory_get_413_instead_of_503()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));

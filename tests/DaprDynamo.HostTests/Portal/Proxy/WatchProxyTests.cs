@@ -34,7 +34,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task EventSource_fails_over_from_a_node_that_rejects_it()
     {
         await using var cluster = await TestCluster.StartAsync(3);
@@ -50,7 +50,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Rate_limited_EventSource_gets_an_event_instead_of_429()
     {
         await using var node = await ScriptedNode.StartAsync(static context => ScriptedNode.WritePositionAsync(context, "p1"));
@@ -70,7 +70,7 @@ public sealed class WatchProxyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Watch_resumes_on_another_node_after_the_first_node_closes_the_stream(bool isAborted)
     {
         var hasOpened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -159,7 +159,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Watcher_that_does_not_read_does_not_block_shutdown()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>
@@ -177,7 +177,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Request_duration_metric_excludes_streams_long_polls_and_WebSockets()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));

@@ -96,7 +96,7 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Viewer_cannot_upload_and_a_signed_out_operator_cannot_write()
     {
         await using var viewer = fixture.CreateSession(await fixture.SignInAsync(ViewerToken));

@@ -27,7 +27,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     [Theory]
     [MemberData(nameof(Commands))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Every_option_and_pair_of_options_takes_effect_or_is_rejected(string command)
     {
         Assert.True(CommandSpecs.All.TryGetValue(command, out var spec), $"Describe '{command}' in {nameof(CommandSpecs)}.");
@@ -45,7 +45,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     [Theory]
     [MemberData(nameof(Commands))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Option_of_another_command_is_rejected_with_the_commands_that_accept_it(string command)
     {
         using var trial = await ArrangeAsync([]);
@@ -65,7 +65,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     [Theory]
     [MemberData(nameof(Commands))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Misspelled_option_is_rejected_with_a_suggestion(string command)
     {
         using var trial = await ArrangeAsync([]);
@@ -87,7 +87,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     [Theory]
     [MemberData(nameof(Commands))]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Empty_or_missing_option_value_is_rejected(string command)
     {
         using var trial = await ArrangeAsync([]);

@@ -27,7 +27,7 @@ public sealed class DelayedReportTests
     ];
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void No_display_says_safe_or_ready_beside_a_known_fault()
     {
         var shown = new HashSet<string>(StringComparer.Ordinal);

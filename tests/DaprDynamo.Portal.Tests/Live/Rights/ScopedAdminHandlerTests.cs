@@ -19,7 +19,7 @@ public sealed class ScopedAdminHandlerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Pages_list_exactly_the_allowed_keys_in_order_and_none_is_empty(bool isReversed)
     {
         for (var seed = 0; seed < 200; seed++)

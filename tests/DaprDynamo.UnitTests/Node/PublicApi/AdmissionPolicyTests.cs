@@ -48,7 +48,7 @@ public sealed class AdmissionPolicyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Random_requests_keep_the_bounds_and_every_queued_one_gets_a_verdict()
     {
         var random = new Random(TestSeed.Value);

@@ -67,7 +67,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Crash_recovery_does_not_replay_a_rejected_write_over_a_later_write()
     {
         await using var store = Open();
@@ -129,7 +129,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Locked_database_blocks_writes_only_when_both_write_ahead_logs_are_full()
     {
         await using var store = Open();
@@ -155,7 +155,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task First_write_fails_while_the_database_is_locked_and_succeeds_afterwards()
     {
         await using var store = Open();

@@ -17,7 +17,7 @@ public sealed class PendingProposalPowerCutTests
     private static readonly CancellationToken None = CancellationToken.None;
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Accepted_write_is_in_the_record_or_in_a_register_that_the_index_lists()
     {
         List<(StoreFolder Folder, int AcceptedCount)> snapshots = [];

@@ -9,7 +9,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage.Log;
 
 /// <summary>Simulates a power cut at every step of every write to the log, then recovers a store from each resulting folder.</summary>
-[Trait("Tier", "Second")]
+[Trait("Tier", "CI")]
 public sealed class PowerCutTests
 {
     private const int Changes = 30;

@@ -119,7 +119,7 @@ public sealed class ConsulEnvironmentTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Node_uses_mutual_tls_and_the_token_file()
     {
         await using var consul = await ServeAsync("https://127.0.0.1:0");

@@ -10,7 +10,7 @@ namespace DaprDynamo.BrowserTests.Packaging;
 /// Tests the container images, built from a clean copy of the sources. Their files are unpacked and run as ordinary processes, so no
 /// container runtime is needed.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(Artifact.Collection)]
 public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IDisposable
 {

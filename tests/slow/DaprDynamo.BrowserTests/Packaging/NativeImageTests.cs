@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Packaging;
 
 /// <summary>Tests the images of the native programs. It reuses the compiler's output from <c>.ci/native</c>, which takes minutes.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(Artifact.Collection)]
 public sealed class NativeImageTests : IDisposable
 {

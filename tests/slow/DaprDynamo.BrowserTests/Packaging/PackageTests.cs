@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Packaging;
 
 /// <summary>Tests the NuGet packages that contain the portal by installing and running them outside the source tree.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(Artifact.Collection)]
 public sealed class PackageTests(BrowserFixture browser, PackedSolution solution)
     : IClassFixture<BrowserFixture>, IClassFixture<PackedSolution>, IDisposable

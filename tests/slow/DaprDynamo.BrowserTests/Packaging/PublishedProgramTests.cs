@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Packaging;
 
 /// <summary>Tests the published programs. The sources are deleted before the programs run, so that they cannot depend on them.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(Artifact.Collection)]
 public sealed class PublishedProgramTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IDisposable
 {

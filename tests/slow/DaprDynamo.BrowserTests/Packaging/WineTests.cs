@@ -15,7 +15,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Packaging;
 
 /// <summary>Tests the programs on .NET for Windows, under Wine. The tests themselves run on Linux, because vstest hangs there.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [Collection(Artifact.Collection)]
 [SupportedOSPlatform("linux")]
 public sealed class WineTests(WineFixture wine, BrowserFixture browser)

@@ -30,7 +30,7 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
     }
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public async Task Slow_disk_slow_link_and_paused_process_are_each_named_correctly()
     {
         Needs.Chromium();

@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests that clients can mirror a key prefix with a listing and a watch, during a rolling restart under write load.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class MirrorTests(BrowserFixture browser, ITestOutputHelper output) : IClassFixture<BrowserFixture>
 {
     private const string Prefix = "m/";

@@ -31,7 +31,7 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public async Task Documented_configuration_for_two_portals_works()
     {
         Needs.Nginx();
@@ -43,7 +43,7 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Theory]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Sign_in_page_reports_a_misconfigured_proxy(bool changesHost)
@@ -76,7 +76,7 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public async Task Page_and_log_report_missing_sticky_sessions()
     {
         NeedsPrograms();
@@ -89,7 +89,7 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Theory]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     [InlineData("location /_framework/ { return 404; }", "did not load")]
     [InlineData("location /_blazor { return 404; }", "cannot open its connection")]
     [InlineData("if ($request_method = POST) { return 502; }", "The portal is not responding")]

@@ -15,7 +15,7 @@ public sealed class RollingRestartTests(PortalFixture shared)
     public Task Local_cluster_restarts_every_node_across_a_page_reload() => RestartLocalClusterAsync(isInMemory: false);
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public Task Local_in_memory_cluster_restarts_every_node_and_keeps_its_data() => RestartLocalClusterAsync(isInMemory: true);
 
     private async Task RestartLocalClusterAsync(bool isInMemory)

@@ -19,7 +19,7 @@ public sealed class ConsistentBackupTests(SeaweedServer s3, ITestOutputHelper ou
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public Task Twenty_backups_during_transfers_match_their_ledger(bool usesS3) => BackUpDuringTransfersAsync(count: 20, usesS3);
 
     [Theory]

@@ -11,7 +11,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Loses whole clusters of real processes, and recovers them from S3 with the commands of <c>backup.md</c>.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed partial class RecoveryDrillTests : IAsyncDisposable
 {
     private const string Prefix = "shop/";

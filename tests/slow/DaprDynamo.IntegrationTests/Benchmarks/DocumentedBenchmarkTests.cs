@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Benchmarks;
 
 /// <summary>Runs each <c>benchmark</c> command of the manual briefly. It checks that they work, and not what they measure.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed partial class DocumentedBenchmarkTests
 {
     private const string Project = "tests/DaprDynamo.Benchmarks";

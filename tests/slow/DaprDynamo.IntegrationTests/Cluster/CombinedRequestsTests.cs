@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Many callers of one client that combines requests increment and read a few counters while nodes fail.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class CombinedRequestsTests(ITestOutputHelper output)
 {
     private const int Callers = 48;

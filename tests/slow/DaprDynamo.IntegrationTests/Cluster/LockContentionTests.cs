@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Sixteen clients contend for one lock while node processes are killed and frozen.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class LockContentionTests(ITestOutputHelper output)
 {
     private const int Clients = 16;

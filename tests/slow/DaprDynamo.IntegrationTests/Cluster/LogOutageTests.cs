@@ -20,7 +20,7 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
     private string Address => $"http://127.0.0.1:{_firstPort}";
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public async Task Node_serves_a_million_requests_while_Seq_is_down_slow_and_rejecting()
     {
         const int requestsPerPhase = 333_340;
@@ -51,7 +51,7 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     [InlineData("--Serilog:MinimumLevel:Default=Information")]
     [InlineData("--Serilog:WriteTo:0:Name=Console")]
     public async Task Node_serves_requests_and_shuts_down_in_time_while_all_log_sinks_hang(string setting)

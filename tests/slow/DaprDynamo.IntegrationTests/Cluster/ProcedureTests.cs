@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Follows each procedure of the manual under load. No read may fail or be stale, and no acknowledged write may be lost.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class ProcedureTests(ITestOutputHelper output)
 {
     private const int KeyCount = 1_000;

@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Follows the manual after a majority of the nodes is lost.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class RecoveryProcedureTests
 {
     private readonly DocumentedProcedure _procedure = new("Recover from the loss of a majority");

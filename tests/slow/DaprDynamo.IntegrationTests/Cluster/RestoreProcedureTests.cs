@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Follows the manual to restore data directories, one of which lacks an acknowledged write.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class RestoreProcedureTests
 {
     [Theory]

@@ -90,7 +90,7 @@ public sealed class SmallLimitsTests
     }
 
     [Fact]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     public async Task Concurrent_batches_on_large_values_succeed_on_a_node_with_little_memory()
     {
         using var folder = new TempFolder();

@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Follows the manual's procedure for zones on real processes.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class ZoneProcedureTests(ITestOutputHelper output)
 {
     private const int KeyCount = 600;

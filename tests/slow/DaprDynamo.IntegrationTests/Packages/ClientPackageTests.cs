@@ -8,7 +8,7 @@ namespace DaprDynamo.IntegrationTests.Packages;
 /// Packs the client, then builds and runs a program outside the repository that references only that package. Unlike the test projects, it
 /// has neither ASP.NET Core nor pinned versions, so a dependency that the package omits is missing.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class ClientPackageTests : IDisposable
 {
     private const string Program = """

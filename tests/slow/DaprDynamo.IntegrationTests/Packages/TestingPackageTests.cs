@@ -5,7 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Packages;
 
 /// <summary>Packs the testing package, and runs the manual's test against a web application outside the repository.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class TestingPackageTests : IDisposable
 {
     private const string Shop = """

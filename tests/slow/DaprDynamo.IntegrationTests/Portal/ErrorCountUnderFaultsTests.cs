@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Portal;
 
 /// <summary>Kills, freezes and fills node processes under load, and compares the errors received with those shown.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class ErrorCountUnderFaultsTests(ITestOutputHelper output)
 {
     private const int RequestsPerSecond = 100;

@@ -15,7 +15,7 @@ namespace DaprDynamo.IntegrationTests.Portal;
 /// Plays an operator who restarts each of five node processes the moment that the portal allows it, while the typed client is in use. Nodes
 /// and client have their default timeouts.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class RestartUnderLoadTests(ITestOutputHelper output)
 {
     private const int NodeCount = 5;

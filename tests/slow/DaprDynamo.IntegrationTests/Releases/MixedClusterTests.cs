@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.Releases;
 /// Checks that applications and operators can work through every node at every step of a rolling upgrade, with the current client and with
 /// the previous release's tool, which contains that release's client.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class MixedClusterTests
 {
     [Fact]

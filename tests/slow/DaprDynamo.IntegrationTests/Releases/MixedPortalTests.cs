@@ -10,7 +10,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Checks that a portal can monitor nodes of another release.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class MixedPortalTests
 {
     // The character that terminates each message of SignalR's JSON protocol.

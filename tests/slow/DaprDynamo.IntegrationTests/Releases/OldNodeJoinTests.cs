@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Starts new nodes of one release beside a cluster of another, as an outdated deployment would.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class OldNodeJoinTests
 {
     public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];

@@ -9,7 +9,7 @@ using static DaprDynamo.HostTests.StateStore.FakeSidecar;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Applications may upgrade their client and state store before the nodes.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 [UnsupportedOSPlatform("windows")]
 public sealed class OldNodeStateStoreTests
 {

@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Tests clusters of the releases with which this one cannot mix.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class OlderReleaseTests
 {
     private const string Advice = "stop all nodes first";

@@ -13,7 +13,7 @@ namespace DaprDynamo.IntegrationTests.Releases;
 /// Checks that the previous release's client, tool and portal can read every current response and hub message, and the reverse, as a
 /// rolling upgrade needs. If a test fails after a change to the contracts, make the new property optional, or keep sending the old one.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public class ReleasedContractTests
 {
     private static readonly Assembly Contracts = typeof(RequestEvent).Assembly;

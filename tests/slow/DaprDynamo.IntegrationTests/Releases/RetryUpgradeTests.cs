@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Tests idempotency keys during a rolling upgrade from the previous release.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class RetryUpgradeTests
 {
     [Fact]

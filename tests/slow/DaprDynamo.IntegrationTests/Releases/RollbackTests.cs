@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>Moves a cluster between the previous release and this one, node by node, under counters, transfers and patches.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
     private static readonly IReadOnlyList<string> Current = NodeClusterOptions.CurrentNodeProgram;

@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Backs up a cluster while a real sidecar runs workflows on it, and has another sidecar load them from a new cluster.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprBackupTests(ITestOutputHelper output) : IDisposable
 {
     // So many steps that no workflow ends before the backup does.

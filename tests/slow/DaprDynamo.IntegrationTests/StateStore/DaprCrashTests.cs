@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 /// Kills each process of a Dapr application while an actor, a reminder, a workflow, a purge and an outbox message are in progress. Dapr's
 /// sidecar, placement and scheduler are real. Redis is only the message broker, which the outbox needs to outlive the sidecar.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper output) : IClassFixture<DaprStateFixture>
 {
     private const int FanOut = 150;

@@ -9,7 +9,7 @@ using static DaprDynamo.IntegrationTests.StateStore.WorkflowApi;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Has real sidecars do more than append to a history, in both layouts. A restart makes a sidecar load its saves.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprLayoutTests(DaprStateFixture dapr) : IClassFixture<DaprStateFixture>
 {
     // Two or three results fill a head.

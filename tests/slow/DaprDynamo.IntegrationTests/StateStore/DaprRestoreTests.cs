@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Loses a cluster and Dapr's scheduler while workflows run, and follows the manual's procedure on new ones.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprRestoreTests : IDisposable
 {
     private const string BackupCommand = "daprdynamo backup shop.backup";

@@ -6,7 +6,7 @@ using static DaprDynamo.IntegrationTests.StateStore.WorkflowApi;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>The way out for a workflow that has outgrown what a real sidecar can send to its application, or load.</summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprSizeTests(DaprStateFixture dapr, ITestOutputHelper output) : IClassFixture<DaprStateFixture>
 {
     private const string Limit = "4 MiB";

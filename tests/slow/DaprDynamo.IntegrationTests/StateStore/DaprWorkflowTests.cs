@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 /// Brings workflows into each status on a real sidecar, and compares what we read from their keys with Dapr's API. With
 /// <c>DYNAMO_ACCEPT=1</c>, it records both as the fixtures of the tests that run without Dapr.
 /// </summary>
-[Trait("Check", "Release")]
+[Trait("Tier", "Release")]
 public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<DaprStateFixture>
 {
     private DaprApplication _app = null!;

@@ -24,7 +24,7 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task New_key_appears_with_its_expiry_and_an_expired_key_disappears()
     {
         var list = RenderLiveList();
@@ -53,7 +53,7 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Descending_list_is_flat_by_default_and_shows_a_new_key_at_the_top()
     {
         var list = RenderList(new KeyQuery { IsReversed = true }, tree: null);
@@ -68,7 +68,7 @@ public sealed class KeyListTests : PortalTestContext
     [Theory]
     [InlineData("")]
     [InlineData("art")]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Expiry_that_was_extended_without_an_event_is_read_again_when_it_passes(string search)
     {
         _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow };
@@ -81,7 +81,7 @@ public sealed class KeyListTests : PortalTestContext
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_says_that_it_is_not_live_and_reloads_after_a_gap(bool isConnectionLost)
     {
         var list = RenderLiveList();
@@ -98,7 +98,7 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_is_not_live_until_the_reload_after_a_gap_has_read_its_keys()
     {
         var list = RenderLiveList();

@@ -18,7 +18,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
 public sealed class KeyPaneLiveTests : KeyPaneTestContext
 {
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Pane_shows_new_writes_without_a_reload()
     {
         var pane = RenderPane();
@@ -27,7 +27,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Hidden_tab_closes_its_watch_and_reads_the_key_again_when_it_returns()
     {
         var tab = Services.GetRequiredService<PageVisibility>();
@@ -45,7 +45,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Pane_says_that_it_is_not_live_if_a_changed_key_cannot_be_read()
     {
         var pane = RenderPane();
@@ -82,7 +82,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Pane_replaces_its_notice_with_the_error_of_a_failed_refresh()
     {
         var pane = RenderPane();
@@ -96,7 +96,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Review_holds_still_and_cannot_be_saved_when_another_client_writes()
     {
         var pane = RenderPane();
@@ -113,7 +113,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Conflict_keeps_the_shown_values_and_picks_when_another_client_writes()
     {
         Values = "1,2";
@@ -130,7 +130,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Typing_that_overlaps_a_newer_write_does_not_hide_the_warning()
     {
         var pane = RenderPane();
@@ -148,7 +148,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Save_that_overlaps_a_newer_write_uses_the_ETag_of_the_values_that_were_shown()
     {
         Values = "1,2";
@@ -180,7 +180,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Review_says_that_the_expiry_is_lost_if_the_value_expires_during_the_edit()
     {
         ExpiresAt = DateTimeOffset.UtcNow.AddHours(1);

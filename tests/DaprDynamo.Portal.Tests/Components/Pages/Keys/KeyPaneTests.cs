@@ -75,7 +75,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Editor_warns_of_a_newer_write_by_another_client()
     {
         var pane = RenderPane();
@@ -92,7 +92,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Save_button_is_disabled_after_a_failed_save_if_another_client_wrote_the_key()
     {
         var pane = RenderPane();

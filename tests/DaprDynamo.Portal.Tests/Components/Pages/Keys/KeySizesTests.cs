@@ -110,7 +110,7 @@ public sealed class KeySizesTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Folder_without_a_size_links_to_its_own_measurement()
     {
         var page = Open("keys?sizes=1");

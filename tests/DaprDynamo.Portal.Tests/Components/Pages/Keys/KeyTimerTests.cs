@@ -39,7 +39,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_shows_a_renewal_and_does_not_render_for_checks_that_find_none()
     {
         _keys.All.Add(FakeKeySet.Of("session") with { ExpiresAt = FirstExpiry });
@@ -47,7 +47,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public Task Open_key_shows_a_renewal_and_does_not_render_for_checks_that_find_none() =>
         AssertFollowsRenewalAsync(Render<KeyPane>(parameters => parameters.Add(it => it.Key, "lock")));
 
@@ -66,7 +66,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_rereads_at_most_once_a_second_however_many_events_arrive()
     {
         await RenderIdleListAsync();
@@ -85,7 +85,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Count_of_a_closed_folder_follows_a_new_key()
     {
         _keys.All[0] = FakeKeySet.Of("cart/1");
@@ -101,7 +101,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Offer_to_restore_closes_by_itself()
     {
         var dialogs = Render<MudDialogProvider>();

@@ -45,7 +45,7 @@ public sealed class KeyTreeTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Closed_folder_appears_with_its_first_key_and_disappears_with_its_last()
     {
         var list = RenderLiveTree();
@@ -60,7 +60,7 @@ public sealed class KeyTreeTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Open_folder_follows_its_keys()
     {
         var list = RenderLiveTree(selected: "cart||bob");
@@ -73,7 +73,7 @@ public sealed class KeyTreeTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Folder_counts_the_keys_of_its_subfolders_whether_it_is_closed_or_open()
     {
         var list = RenderLiveTree();

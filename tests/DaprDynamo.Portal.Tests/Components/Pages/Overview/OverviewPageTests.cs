@@ -141,7 +141,7 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public void Banner_of_a_new_cluster_is_one_line()
     {
         var forming = Cluster.Current.With("node-3", member => member with { IsReady = false }).WithProblems();

@@ -39,7 +39,7 @@ public sealed class RestartPageTests : PortalTestContext
     private RestartGuide Guide => Services.GetRequiredService<RestartGuide>();
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Operator_is_guided_through_each_node_and_every_step_is_audited()
     {
         var page = Render<RestartPage>();

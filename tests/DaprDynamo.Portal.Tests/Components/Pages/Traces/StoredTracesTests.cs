@@ -43,7 +43,7 @@ public sealed class StoredTracesTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Slowest_stored_trace_is_first_even_if_it_is_older_than_a_page()
     {
         await StoreAndEvictAsync([Failure(1) with { DurationMs = 900 }, .. Enumerable.Range(2, 520).Select(Failure)]);

@@ -53,7 +53,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task List_follows_changes_and_recovers_from_a_failed_read()
     {
         var workflow = new TestWorkflow("a", events: Schedule(0));
@@ -71,7 +71,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Scan_shows_progress_and_can_be_stopped_and_continued()
     {
         // A watch that opens with the page can report its gap just after the scan has begun, which would repeat the counted reads.
@@ -110,7 +110,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Instance_with_markup_in_its_texts_appears_when_it_starts_and_stays_live()
     {
         const string Markup = "<img src=x>||a/../b&id=#";
@@ -143,7 +143,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
+    [Trait("Tier", "CI")]
     public async Task Damaged_values_never_break_the_page()
     {
         var random = new Random(TestSeed.Value);

@@ -18,7 +18,7 @@ public sealed class FileFaultTests
         RunAsync(IOError, isLasting: false, FaultSweep.Scenarios.Keys.Except(["first-start", "start-after-stop"], StringComparer.Ordinal));
 
     [Theory]
-    [Trait("Check", "Release")]
+    [Trait("Tier", "Release")]
     [InlineData(IOError, false)]
     [InlineData(IOError, true)]
     [InlineData(AccessDenied, false)]
