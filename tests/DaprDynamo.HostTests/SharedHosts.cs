@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace DaprDynamo.HostTests;
 
 /// <summary>A class fixture that starts one host for each distinct configuration, for tests that leave their host unchanged.</summary>

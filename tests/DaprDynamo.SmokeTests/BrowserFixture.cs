@@ -1,6 +1,5 @@
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
-using Xunit;
 
 namespace DaprDynamo.SmokeTests;
 

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;

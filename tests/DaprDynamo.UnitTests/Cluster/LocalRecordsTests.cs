@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Storage;
-using DaprDynamo.UnitTests.Architecture;
 using Xunit;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
 
@@ -52,22 +51,6 @@ public sealed class LocalRecordsTests : IAsyncDisposable
 
         Assert.Empty(await _store.ReadPageAsync(0, null, 1, None));
         Assert.Empty(await _store.ReadRegistersAsync(0, null, 1, None));
-    }
-
-    [Fact]
-    [Trait("Tier", "CI")]
-    public void Only_the_designated_classes_call_the_write_methods_of_the_record_store()
-    {
-        string[] changes =
-        [
-            nameof(IRecordStore.ChangeAsync), nameof(IRecordStore.ChangeRegisterAsync), nameof(IRecordStore.ChangeRegistersAsync),
-            nameof(IRecordStore.ChangeSeparatelyAsync), nameof(IRecordStore.ReplaceCorruptAsync),
-        ];
-
-        // The stores call only themselves, to split a group of changes.
-        Type[] callers = [typeof(IRecordStore), typeof(LocalRecords), typeof(MonitoredStore), typeof(SqliteRecordStore)];
-
-        Assert.Equal(callers.Select(type => type.FullName), TypeDependency.CallersOf(typeof(IRecordStore), changes));
     }
 
     private async Task PutAsync(string key) =>

@@ -1,4 +1,3 @@
-using DaprDynamo.Portal.Proxy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -62,7 +61,8 @@ internal sealed record RandomRequest(string Method, string Target, string Header
     /// <summary>Returns the request as the portal forwards it.</summary>
     internal HttpRequestMessage ToMessage()
     {
-        var address = KeyTarget.CreateUnnormalizedUri(Target.StartsWith('/') ? "http://node" + Target : Target);
+        var asTyped = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        var address = new Uri(Target.StartsWith('/') ? "http://node" + Target : Target, asTyped);
         var message = new HttpRequestMessage(new HttpMethod(Method), address);
         foreach (var pair in HeaderPairs)
         {

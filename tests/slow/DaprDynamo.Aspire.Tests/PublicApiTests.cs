@@ -1,5 +1,5 @@
 using Aspire.Hosting;
-using DaprDynamo.UnitTests.Snapshots;
+using DaprDynamo.TestKit.Documentation;
 using PublicApiGenerator;
 using Xunit;
 

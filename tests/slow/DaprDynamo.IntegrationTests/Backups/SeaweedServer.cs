@@ -3,7 +3,6 @@ using Amazon.S3;
 using DaprDynamo.Backup.Archives;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tool.Backups;
-using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;
 

@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Portal.Proxy;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.TestKit.Waiting;
@@ -16,6 +15,9 @@ public static class LongTimeouts
 
     /// <summary>The environment variable that makes <see cref="StartupHook"/> call <see cref="StopPortalHedges"/>.</summary>
     internal const string NoPortalHedgesVariable = "DYNAMO_TEST_NO_PORTAL_HEDGES";
+
+    /// <summary>The service key of the clock by which the portal hedges. This project does not reference the portal.</summary>
+    internal const string PortalHedgeClockKey = "FailoverHandler";
 
     // The benchmarks' project sets this switch, so that none of them measures other settings than the product's by mistake.
     private static readonly bool IsDisabled = AppContext.TryGetSwitch("DaprDynamo.TestKit.UsesProductTimeouts", out var isSet) && isSet;
@@ -61,7 +63,7 @@ public static class LongTimeouts
 
     /// <summary>Makes a portal send a request to a second node only if the first one fails, and not if it is slow.</summary>
     internal static void StopPortalHedges(IServiceCollection services) =>
-        services.AddKeyedSingleton<TimeProvider>(FailoverHandler.ClockKey, new StoppedClock());
+        services.AddKeyedSingleton<TimeProvider>(PortalHedgeClockKey, new StoppedClock());
 
     private static Dictionary<string, string> UnlessDisabled(Dictionary<string, string> settings) => IsDisabled ? [] : settings;
 }

@@ -3,9 +3,10 @@ using DaprDynamo.Dapr;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.TestKit.Documentation;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.HostTests.Snapshots;
 
 /// <summary>The settings pages match the XML documentation of the options.</summary>
 public class SettingsFileTests

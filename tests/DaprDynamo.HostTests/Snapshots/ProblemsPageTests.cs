@@ -1,11 +1,12 @@
 using System.Xml.Linq;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HostTests.Node.Telemetry;
 using DaprDynamo.HttpApi.Health;
-using DaprDynamo.UnitTests.Node.Health;
+using DaprDynamo.TestKit.Documentation;
 using Xunit;
 using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.HostTests.Snapshots;
 
 /// <summary>The page of problems matches the XML documentation of their kinds, and the alerts.</summary>
 public class ProblemsPageTests

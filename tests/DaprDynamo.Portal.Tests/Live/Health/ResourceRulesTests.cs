@@ -5,7 +5,7 @@ using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 using static DaprDynamo.TestKit.Snapshots.TestDiagnostics;
 
-namespace DaprDynamo.UnitTests.Node.Health;
+namespace DaprDynamo.Portal.Tests.Live.Health;
 
 public sealed class ResourceRulesTests
 {

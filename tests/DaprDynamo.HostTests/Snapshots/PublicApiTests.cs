@@ -2,10 +2,11 @@ using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Testing;
+using DaprDynamo.TestKit.Documentation;
 using PublicApiGenerator;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.HostTests.Snapshots;
 
 /// <summary>Compares the public API of the packages with snapshots, so that no change to it goes unnoticed.</summary>
 public class PublicApiTests
@@ -20,7 +21,7 @@ public class PublicApiTests
     public void Public_API_of_the_testing_package_is_unchanged() => AssertUnchanged(typeof(DaprDynamoTestCluster).Assembly);
 
     private static void AssertUnchanged(Assembly assembly) => Snapshot.AssertUpToDate(
-        $"tests/DaprDynamo.UnitTests/Snapshots/{assembly.GetName().Name}.txt",
+        $"tests/DaprDynamo.HostTests/Snapshots/{assembly.GetName().Name}.txt",
         assembly.GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false })
             .ReplaceLineEndings("\n")
             .TrimEnd() + "\n");

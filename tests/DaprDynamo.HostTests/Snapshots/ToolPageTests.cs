@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text;
 using DaprDynamo.LocalCluster.Commands;
+using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.Tool.CommandLine;
 using DaprDynamo.Tool.Output;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.HostTests.Snapshots;
 
 /// <summary>The tool's page matches its help.</summary>
 public class ToolPageTests

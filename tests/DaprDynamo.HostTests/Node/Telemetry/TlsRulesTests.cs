@@ -1,7 +1,7 @@
 using DaprDynamo.Node.Health;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Node.Health;
+namespace DaprDynamo.HostTests.Node.Telemetry;
 
 public sealed class TlsRulesTests
 {

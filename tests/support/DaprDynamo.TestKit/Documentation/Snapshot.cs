@@ -1,10 +1,10 @@
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.TestKit.Documentation;
 
 /// <summary>Checks that a generated file in the repository is up to date.</summary>
-internal static class Snapshot
+public static class Snapshot
 {
     private const string AcceptVariable = "DYNAMO_ACCEPT";
 
@@ -12,7 +12,7 @@ internal static class Snapshot
     /// <param name="path">The file's path, relative to the repository root.</param>
     /// <param name="expected">The content generated from the current code.</param>
     /// <param name="tests">The arguments of <c>dotnet test</c> that run the caller.</param>
-    internal static void AssertUpToDate(string path, string expected, string tests = "tests/DaprDynamo.UnitTests --filter Snapshots")
+    public static void AssertUpToDate(string path, string expected, string tests = "tests/DaprDynamo.HostTests --filter Snapshots")
     {
         var file = Path.Combine(Programs.RepositoryRoot, path);
         if (Environment.GetEnvironmentVariable(AcceptVariable) == "1")

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Architecture;
+namespace DaprDynamo.HostTests.Architecture;
 
 /// <summary>
 /// Checks the packages that ours require. Each one makes the restore fail in every project that names an older version of it.

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Architecture;
+namespace DaprDynamo.HostTests.Architecture;
 
 /// <summary>Checks that every test name fits on one line of a test report.</summary>
 public partial class TestNameTests

@@ -1,6 +1,6 @@
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Architecture;
+namespace DaprDynamo.HostTests.Architecture;
 
 /// <summary>Checks that each project depends only on the projects that the design allows.</summary>
 [Trait("Tier", "CI")]

@@ -8,7 +8,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.HostTests.Snapshots;
 
 /// <summary>Checks that the current contracts tolerate enum values added by later releases.</summary>
 public class NewerValuesTests

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Architecture;
+namespace DaprDynamo.HostTests.Architecture;
 
 /// <summary>
 /// The folders of each project form layers, listed here from the bottom up. A folder uses only those before it in the list. The files

@@ -6,7 +6,7 @@ using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Node.Health;
+namespace DaprDynamo.Portal.Tests.Live.Health;
 
 /// <summary>Tests the nodes' rules by the merged result that an operator sees.</summary>
 public sealed class ProblemRulesTests

@@ -3,7 +3,7 @@ using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Node.Health;
+namespace DaprDynamo.Portal.Tests.Live.Health;
 
 public sealed class RemovalRiskTests
 {

@@ -9,7 +9,7 @@ using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Node.Health;
+namespace DaprDynamo.HostTests.Node.Telemetry;
 
 /// <summary>Checks that an operator without Prometheus learns of every state that has an alert.</summary>
 public sealed partial class AlertCounterpartTests

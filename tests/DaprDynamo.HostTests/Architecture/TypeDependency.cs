@@ -3,7 +3,7 @@ using ArchUnitNET.Domain.Dependencies;
 using ArchUnitNET.Loader;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Architecture;
+namespace DaprDynamo.HostTests.Architecture;
 
 /// <summary>A dependency of one product type on another, read from the compiled assemblies.</summary>
 /// <param name="From">The full name of the dependent type.</param>

@@ -8,7 +8,7 @@ using DaprDynamo.TestKit.Workflows;
 using Xunit;
 using static DaprDynamo.TestKit.Workflows.TestWorkflow;
 
-namespace DaprDynamo.UnitTests.DaprState;
+namespace DaprDynamo.Portal.Tests.Workflows;
 
 /// <summary>The scan, and the portal's page of its results.</summary>
 public sealed class WorkflowScannerTests
