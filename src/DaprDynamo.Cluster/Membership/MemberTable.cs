@@ -14,9 +14,6 @@ internal sealed class MemberTable(
     MembershipOptions options, IRecordStore store, TimeProvider time, ILogger logger, string? initialClusterId, ClusterView initialView,
     ClusterView persistedView) : IMembership
 {
-    /// <summary>The cluster ID that is used if the members are predefined in <see cref="MembershipOptions.InitialMembers"/>.</summary>
-    private const string PredefinedClusterId = "given";
-
     private readonly AsyncSerializer _updateLock = new();
     private volatile ClusterView _current = initialView;
     private volatile ClusterView _persistedView = persistedView;
@@ -92,7 +89,7 @@ internal sealed class MemberTable(
     {
         var saved = await SavedMembership.ReadAsync(store, options.NodeId, cancellationToken);
         var isPredefined = saved is null && options.InitialMembers is not null;
-        var clusterId = isPredefined ? PredefinedClusterId : saved?.ClusterId;
+        var clusterId = isPredefined ? options.InitialClusterId : saved?.ClusterId;
         var view = new ClusterView(options.Settings, saved?.Members ?? options.InitialMembers ?? []);
         var sharesKeys = !view.MemberIds.SequenceEqual([options.NodeId])
             && view.Members.GetValueOrDefault(options.NodeId) is not { State: MemberState.Left };

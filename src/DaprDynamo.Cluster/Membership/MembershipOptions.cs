@@ -39,4 +39,7 @@ public sealed record MembershipOptions
     /// The members of a predefined cluster, which a node with an empty store adopts instead of using discovery; null to use discovery.
     /// </summary>
     public IReadOnlyList<MemberRecord>? InitialMembers { get; init; }
+
+    /// <summary>The ID of the cluster that <see cref="InitialMembers"/> predefines.</summary>
+    public string InitialClusterId { get; init; } = "given";
 }

@@ -114,20 +114,28 @@ public sealed class CombiningTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
-    public async Task Slow_request_holds_up_neither_a_full_group_nor_one_that_has_waited()
+    public async Task Slow_request_does_not_hold_up_a_large_value_or_a_full_group()
     {
         var blocker = BlockWritesAsync();
 
         await _client.OverwriteAsync(_key, new string('v', CombinedBatch.MaxValueSizeBytes));
-        var writes = Enumerable.Range(0, NodeQueue.MaxGroupSize).Select(index => _client.OverwriteAsync($"{_key}-{index}", 1));
-        await Task.WhenAll(writes);
-        var secondBlocker = BlockWritesAsync();
+        await Task.WhenAll(Enumerable.Range(0, NodeQueue.MaxGroupSize).Select(index => _client.OverwriteAsync($"{_key}-{index}", 1)));
+
+        Assert.Equal([NodeQueue.MaxGroupSize], _batchSizes);
+        await UnblockAsync(blocker);
+    }
+
+    [Fact]
+    public async Task Slow_request_does_not_hold_up_a_group_that_has_waited()
+    {
+        var blocker = BlockWritesAsync();
         var queued = Task.WhenAll(_client.OverwriteAsync(_key, 1), _client.OverwriteAsync(_key, 2));
+
         _time.Advance(NodeQueue.MaxCombiningTime);
         await queued;
 
-        Assert.Equal([NodeQueue.MaxGroupSize, 2], _batchSizes);
-        await UnblockAsync(Task.WhenAll(blocker, secondBlocker));
+        Assert.Equal([2], _batchSizes);
+        await UnblockAsync(blocker);
     }
 
     [Fact]

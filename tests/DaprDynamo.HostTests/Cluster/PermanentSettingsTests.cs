@@ -97,7 +97,7 @@ public sealed class PermanentSettingsTests
     }
 
     private static Task<TestCluster> StartAsync(int nodes) =>
-        TestCluster.StartAsync(nodes, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        TestCluster.BootstrapAsync(nodes, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
 
     private static async Task<TestNode> RestartAsync(TestCluster cluster, string nodeId, string setting, string value)
     {

@@ -15,7 +15,7 @@ public sealed class SecondClusterRemedyTests
     [Fact]
     public async Task Older_cluster_reports_the_node_whose_writes_are_then_saved_before_it_rejoins()
     {
-        await using var cluster = await TestCluster.StartAsync(
+        await using var cluster = await TestCluster.BootstrapAsync(
             3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:Partitions"] = "16" });
         var api = new KeyApi(cluster.Http, cluster[1].Address);
         var seeds = cluster.Nodes.Values.Index()
@@ -69,7 +69,7 @@ public sealed class SecondClusterRemedyTests
     [Fact]
     public async Task Node_that_never_creates_a_cluster_needs_seeds_only_with_an_empty_data_directory()
     {
-        await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        await using var cluster = await TestCluster.BootstrapAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
         var settings = new Dictionary<string, string?> { ["Dynamo:CreateCluster"] = "Never" };
         await cluster.StopAsync("node-1");
 

@@ -63,29 +63,13 @@ internal sealed class MeteredCluster
 
     internal string PrimaryOf(string key) => Engines.First().Membership.Current.PreferenceListOf(Key.FromText(key)).ReplicaIds[0];
 
-    private static void Decorate<T>(IServiceCollection services, Func<IServiceProvider, T, T> decorate)
-        where T : class
-    {
-        var create = services.Last(service => service.ServiceType == typeof(T)).ImplementationFactory!;
-        services.AddSingleton(provider => decorate(provider, (T)create(provider)));
-    }
-
-    private static MembershipOptions WithSeedsAsMembers(IServiceProvider provider, MembershipOptions membership)
-    {
-        var members = provider.GetRequiredService<NodeOptions>().Seeds
-            .Select(text => Seed.TryParse(text, out var seed) ? seed : throw new FormatException(text))
-            .Select(seed => (seed.Name, seed.Address, membership.Zone));
-        return membership with { InitialMembers = InitialRing.Of(membership.Settings, members) };
-    }
-
     private void AddMeters(IServiceCollection services)
     {
         services.AddSingleton(_meter);
         services.AddSingleton<TimeProvider>(_meter.Clock);
         services.AddSingleton<RecordStoreFactory, MeteredStoreFactory>();
-        Decorate<IReplicaTransport>(services, (_, transport) => _meter.Peers.Wrap(transport));
-        Decorate<IPeerRequestHandler>(services, (_, handler) => _meter.Peers.Wrap(handler));
-        Decorate<MembershipOptions>(services, WithSeedsAsMembers);
+        services.Decorate<IReplicaTransport>(_meter.Peers.Wrap);
+        services.Decorate<IPeerRequestHandler>(_meter.Peers.Wrap);
     }
 
     private sealed class MeteredStoreFactory(

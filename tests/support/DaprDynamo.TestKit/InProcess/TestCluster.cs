@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node;
 using DaprDynamo.TestKit.Processes;
@@ -25,45 +26,38 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The node with this number.</summary>
     public TestNode this[int number] => _nodes[IdOf(number)];
 
-    /// <summary>Starts node-1 to node-<paramref name="nodes"/>, and waits until they have formed a cluster and are ready.</summary>
+    /// <summary>Starts node-1 to node-<paramref name="nodes"/> with a complete ring, and waits until they are ready.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="settings">Settings for every node, which override the defaults of <see cref="TestNode"/>.</param>
     /// <param name="configure">Adds or replaces services of every node.</param>
-    public static async Task<TestCluster> StartAsync(
-        int nodes, IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null)
-    {
-        var cluster = await FormRingAsync(nodes, settings, configure);
-        try
+    public static Task<TestCluster> StartAsync(
+        int nodes, IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null) =>
+        CreateAsync(settings, configure, async cluster =>
         {
-            await Task.WhenAll(cluster._nodes.Values.Select(node => node.WaitUntilReadyAsync()));
-            return cluster;
-        }
-        catch
+            await cluster.StartTogetherAsync(nodes, hasInitialRing: true);
+            await cluster.WaitUntilReadyAsync();
+        });
+
+    /// <summary>
+    /// Starts nodes that elect a founder and join it one by one, as they do in production, and waits until they are ready. That takes
+    /// seconds, so use it only to test what a bootstrap leaves behind.
+    /// </summary>
+    /// <inheritdoc cref="StartAsync(int, IReadOnlyDictionary{string, string}, Action{IServiceCollection})" path="/param"/>
+    public static Task<TestCluster> BootstrapAsync(
+        int nodes, IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null) =>
+        CreateAsync(settings, configure, async cluster =>
         {
-            await cluster.DisposeAsync();
-            throw;
-        }
-    }
+            await cluster.StartTogetherAsync(nodes, hasInitialRing: false);
+            await cluster.WaitUntilReadyAsync();
+        });
 
     /// <summary>
     /// Starts the nodes and waits only for a stable ring. Use it with a manual clock, because a node needs time to pass to become ready.
     /// </summary>
     /// <inheritdoc cref="StartAsync(int, IReadOnlyDictionary{string, string}, Action{IServiceCollection})" path="/param"/>
-    public static async Task<TestCluster> FormRingAsync(
-        int nodes, IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure)
-    {
-        var cluster = new TestCluster(TestNode.Describe(settings, configure));
-        try
-        {
-            await cluster.StartTogetherAsync(nodes);
-            return cluster;
-        }
-        catch
-        {
-            await cluster.DisposeAsync();
-            throw;
-        }
-    }
+    public static Task<TestCluster> FormRingAsync(
+        int nodes, IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure) =>
+        CreateAsync(settings, configure, cluster => cluster.StartTogetherAsync(nodes, hasInitialRing: true));
 
     /// <summary>Starts one more node and waits until it has joined and is ready.</summary>
     /// <param name="number">The number in the node's ID.</param>
@@ -151,17 +145,47 @@ public sealed class TestCluster : IAsyncDisposable
 
     private static string AddressAt(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
 
-    private async Task StartTogetherAsync(int nodes)
+    private static async Task<TestCluster> CreateAsync(
+        IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure, Func<TestCluster, Task> start)
+    {
+        var cluster = new TestCluster(TestNode.Describe(settings, configure));
+        try
+        {
+            await start(cluster);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static Action<IServiceCollection> PredefineRing(IEnumerable<(string NodeId, string Address)> members)
+    {
+        var clusterId = Core.Membership.ClusterIds.Create(IdOf(1), DateTimeOffset.UtcNow, Random.Shared.Next());
+        return services => services.Decorate<MembershipOptions>(options => options with
+        {
+            InitialClusterId = clusterId,
+            InitialMembers = InitialRing.Of(options.Settings, members.Select(one => (one.NodeId, new Uri(one.Address), options.Zone))),
+        });
+    }
+
+    private Task WaitUntilReadyAsync() => Task.WhenAll(_nodes.Values.Select(node => node.WaitUntilReadyAsync()));
+
+    private async Task StartTogetherAsync(int nodes, bool hasInitialRing)
     {
         var firstPort = LoopbackPorts.FindFreeRange(nodes);
         var numbers = Enumerable.Range(1, nodes).ToList();
         string AddressOf(int number) => AddressAt(firstPort + number - 1);
         var seeds = numbers.Select(number => $"{IdOf(number)}={AddressOf(number)}").ToList();
+        var predefineRing = hasInitialRing ? PredefineRing(numbers.Select(number => (IdOf(number), AddressOf(number)))) : null;
         foreach (var number in numbers)
         {
+            // Only the first start gets the ring. A node that restarts without data must find its cluster.
             var options = Describe(number, AddressOf(number), seeds);
             _optionsOfNodes[IdOf(number)] = options;
-            _nodes[IdOf(number)] = TestNode.Build(options);
+            _nodes[IdOf(number)] = TestNode.Build(options with { ConfigureServices = options.ConfigureServices + predefineRing });
         }
 
         await Task.WhenAll(_nodes.Values.Select(node => node.StartAsync()));
