@@ -73,7 +73,8 @@ public sealed class SeedMismatchTests
     }
 
     private static Task<TestCluster> StartAsync(int nodes) =>
-        TestCluster.BootstrapAsync(nodes, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:DownAfterSeconds"] = "1" });
+        TestCluster.BootstrapAsync(
+            nodes, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:DownAfterSeconds"] = "1" });
 
     private static async Task<MembersResponse> MembersAsync(TestNode node) =>
         (await node.Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!;
