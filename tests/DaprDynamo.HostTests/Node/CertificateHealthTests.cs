@@ -92,7 +92,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Node_is_not_safe_to_stop_while_a_peer_would_reject_its_next_connection()
     {
         var authority = new TestCertificateAuthority("cluster", _folder);
@@ -136,11 +136,11 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "CI")]
     [InlineData(false, "Certificate:", 1, "node-3")]
     [InlineData(true, "Certificate", 1, "node-3")]
     [InlineData(true, "Certificate:", 3, "node-1")]
     [InlineData(true, "PeerTlsOnly", 3, "node-1")]
+    [Trait("Tier", "Release")]
     public async Task Step_out_of_order_is_a_failed_handshake_and_no_reason_to_replace_a_node(
         bool hasAuthority, string addedSettings, int reporter, string unreachableId)
     {
@@ -159,7 +159,7 @@ public sealed class CertificateHealthTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Rounds_of_the_manual_turn_TLS_on_while_the_cluster_serves()
     {
         var tls = new TestCertificateAuthority("cluster", _folder).CreatePeerSettings();

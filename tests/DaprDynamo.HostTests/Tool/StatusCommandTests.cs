@@ -20,7 +20,7 @@ namespace DaprDynamo.HostTests.Tool;
 public sealed partial class StatusCommandTests
 {
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Dead_member_is_reported_and_again_if_it_runs_after_its_removal()
     {
         await using var cluster = await TestCluster.StartAsync(

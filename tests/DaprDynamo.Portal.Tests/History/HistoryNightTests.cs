@@ -11,6 +11,7 @@ public sealed class HistoryNightTests
 
     // Two requests per second already fill every sampling interval, so the portal stores as much as it does at any higher rate.
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Failed_request_is_found_by_its_ID_after_a_night_and_a_restart()
     {
         using var rig = new HistoryRig();

@@ -42,8 +42,11 @@ internal static class RetainedValues
         }
     }
 
+    // A waiting task's execution context leads to the test runner, whose continuations have no type that reflection can read.
+    private static bool IsTestRunner(Type type) => type.Namespace?.StartsWith("Xunit", StringComparison.Ordinal) == true;
+
     private static bool IsSearched(Type type) => type is { IsPrimitive: false, IsEnum: false, IsPointer: false } && type != typeof(string)
-        && type != typeof(Thread) && !type.IsAssignableTo(typeof(MemberInfo))
+        && type != typeof(Thread) && !type.IsAssignableTo(typeof(MemberInfo)) && !IsTestRunner(type)
         && type.Assembly != typeof(SimulatedNode).Assembly && type.Assembly != typeof(Storage.MemoryRecordStore).Assembly;
 
     private static IEnumerable<(object? Child, string Name)> ChildrenOf(object item)

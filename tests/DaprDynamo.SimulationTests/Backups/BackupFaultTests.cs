@@ -13,7 +13,6 @@ namespace DaprDynamo.SimulationTests.Backups;
 /// <c>DYNAMO_TEST_BACKUP_SEEDS</c> for more seeds.
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
-[Trait("Load", "ManySeeds")]
 [Trait("Tier", "CI")]
 public sealed class BackupFaultTests(ITestOutputHelper output)
 {

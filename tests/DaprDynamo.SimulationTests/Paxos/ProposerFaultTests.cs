@@ -202,10 +202,11 @@ public class ProposerFaultTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var acceptor = scenario.PreferenceList[0];
         var ballot = new Ballot(1, ProposerId: 1);
-        var slow = new PrepareRequest(TheKey, ballot) { RequestIds = [1] };
+        var other = new PrepareRequest(Key.FromText("other key"), ballot) { Ring = scenario.Cluster.View.RingStep };
+        var slow = other with { Key = TheKey, RequestIds = [1] };
         acceptor.Disk.ReceiptGate = new TaskCompletionSource().Task;
 
-        var response = scenario.Send(acceptor, new RequestBundle([slow, new PrepareRequest(Key.FromText("other key"), ballot)]));
+        var response = scenario.Send(acceptor, new RequestBundle([slow, other]));
 
         Assert.True(ResponseBundle.Split(response, 2) is [null, AcceptorResponse { IsGranted: true }]);
     }

@@ -10,7 +10,6 @@ namespace DaprDynamo.SimulationTests.Runs;
 /// nightly</c>.
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
-[Trait("Load", "ManySeeds")]
 [Trait("Tier", "CI")]
 public class SeedTests
 {

@@ -18,7 +18,7 @@ public sealed class ImportLimitTests
     [InlineData("id,v\n1,a\n2,\"", "3,b\n", "Line 3: The record is longer than 8 MiB")]
     [InlineData("{\"id\":1}\n{\"id\":\"", "é", "Line 2: The record is longer than 8 MiB")]
     [InlineData("{\"id\":1}\n{\"id\":2\n", "{\"id\":3}\n", "Line 3: Invalid JSON at column 1: expected a comma")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Endless_record_is_rejected_without_reading_on(string start, string repeated, string message)
     {
         var rest = new StringBuilder().Insert(0, repeated, 20 * MiB / repeated.Length);

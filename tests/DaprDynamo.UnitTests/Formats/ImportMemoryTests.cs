@@ -22,7 +22,7 @@ public sealed class ImportMemoryTests
     [InlineData("{\"key\":\"a\",\r\n\"value\":\"", "0123456789", "\",}", "Line 2: Invalid JSON")]
     [InlineData("key,value\na,", "0123456789", "", "Line 2: The row is larger than 8 MiB")]
     [InlineData("key,valueJson,siblingsJson\na,,", "0123456789", "", "26 MiB in 'siblingsJson'")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Record_of_45_MiB_is_rejected_with_bounded_memory(string start, string repeated, string end, string message)
     {
         var content = Fill(start, repeated, end, 45 * MiB);

@@ -56,7 +56,7 @@ public sealed class SpreadsheetTests
     [Theory]
     [InlineData(1, 32_766, "The value of 'k' exceeds the 32,767 characters")]
     [InlineData(1_048_576, 0, "A spreadsheet holds only 1,048,575 keys.")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Export_that_a_spreadsheet_would_truncate_fails(int keyCount, int length, string message)
     {
         var entries = Enumerable.Repeat(EntryOf("k", Value($"\"{new string('x', length)}\"")), keyCount).ToAsyncEnumerable();

@@ -26,7 +26,7 @@ public sealed class BulkLoadTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Bytes_written_per_key_do_not_grow_with_the_store()
     {
         Needs.Linux("it reads the I/O counters of a thread");
@@ -47,7 +47,7 @@ public sealed class BulkLoadTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Listings_are_complete_while_keys_change_during_the_load_and_the_build()
     {
         var random = new Random(TestSeed.Value);
@@ -76,7 +76,7 @@ public sealed class BulkLoadTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Index_is_built_after_a_restart_during_the_load(bool wasOpenedByPreviousRelease)
     {
         await using (var store = Open())

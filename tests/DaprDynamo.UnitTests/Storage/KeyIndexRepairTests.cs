@@ -99,7 +99,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Reverse_scan_passes_30000_deleted_keys_at_the_end_of_its_range(bool hasIndex)
     {
         await FillAsync(count: 30_010);

@@ -14,6 +14,7 @@ using Xunit;
 namespace DaprDynamo.Aspire.Tests;
 
 /// <summary>Runs a cluster in an Aspire app host, and checks what dependent projects and the dashboard receive.</summary>
+[Trait("Tier", "Release")]
 public sealed class AppHostTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -6,6 +6,7 @@ namespace DaprDynamo.IntegrationTests;
 /// <summary>
 /// Checks that tests can send SIGINT to their child processes, even if the test run itself was started with SIGINT ignored.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class InterruptTests : IDisposable
 {
     private const int EndedByInterrupt = 128 + 2;

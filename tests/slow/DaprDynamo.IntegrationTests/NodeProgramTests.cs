@@ -17,6 +17,7 @@ namespace DaprDynamo.IntegrationTests;
 /// Tests the parts of a node that depend on generated code or on reflection, in a process of its own. That process serializes and logs
 /// without reflection, and in the release check it is the native program.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class NodeProgramTests : IDisposable
 {
     private const string Program = "DaprDynamo.Node.dll";

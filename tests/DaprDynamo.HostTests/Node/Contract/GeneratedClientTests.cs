@@ -13,7 +13,7 @@ namespace DaprDynamo.HostTests.Node.Contract;
 
 /// <summary>Generates C# and TypeScript clients from the served OpenAPI document, compiles them, and runs them against a node.</summary>
 [Collection(ContractNodesCollection.Name)]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Release")]
 public sealed class GeneratedClientTests(ContractNodes nodes)
 {
     private const string Program = """

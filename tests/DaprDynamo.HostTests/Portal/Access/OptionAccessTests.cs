@@ -39,7 +39,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             deleteKeys: prefix, after, quorum, consistency, start, end, X-Dynamo-Not-After
             sendBatch: X-Dynamo-Not-After, create, put, patch, delete
         reads: everyone
-            getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match, X-Dynamo-Not-After
+            getKey: key, quorum, encoding, consistency, wait, If-Match, If-None-Match, X-Dynamo-Not-After
             listKeys: prefix, after, limit, entries, allReplicas, quorum, consistency, delimiter
             listKeys: sizes, start, end, reverse, changesFrom, filter, count
             deleteKeys: dryRun

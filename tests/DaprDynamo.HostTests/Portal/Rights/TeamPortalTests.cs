@@ -124,7 +124,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Running_portal_hides_keys_when_its_rights_shrink_or_are_revoked()
     {
         GrantCart("*");
@@ -151,7 +151,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime
     [InlineData("cart")]
     [InlineData("cart||")]
     [InlineData("cart||dapr.internal.default.cart.workflow||")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Teams_portal_finds_its_own_workflow_applications(string granted)
     {
         GrantCart(granted);
@@ -173,7 +173,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Teams_portal_finds_the_workflow_applications_of_all_its_prefixes()
     {
         _secrets.Write(("team.json", """{"Dynamo":{"Clients":{"team":{"Tokens":["secret-of-team"],"Read":["a||","orders/","z||"]}}}}"""));

@@ -27,7 +27,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     [Theory]
     [MemberData(nameof(Commands))]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Release")]
     public async Task Every_option_and_pair_of_options_takes_effect_or_is_rejected(string command)
     {
         Assert.True(CommandSpecs.All.TryGetValue(command, out var spec), $"Describe '{command}' in {nameof(CommandSpecs)}.");

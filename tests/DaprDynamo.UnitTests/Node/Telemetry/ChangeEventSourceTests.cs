@@ -64,7 +64,7 @@ public sealed class ChangeEventSourceTests
     }
 
     [Fact]
-    public void Changes_follow_the_bytes_that_earlier_releases_stored_and_do_not_alter_the_version()
+    public void Changes_follow_the_bytes_of_earlier_releases_and_do_not_alter_the_version()
     {
         var (dated, without) = (Joining.WithChangeTimes(5), Joining with { Changes = [] });
 

@@ -11,6 +11,7 @@ namespace DaprDynamo.BrowserTests.Packaging;
 /// saves time by reusing the shared nodes and browser.
 /// </summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed partial class PublishedPortalTests(PortalFixture fixture)
 {
     private const int MaxFirstLoadSizeBytes = 450_000;

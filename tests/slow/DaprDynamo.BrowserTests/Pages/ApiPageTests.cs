@@ -31,7 +31,7 @@ public sealed class ApiPageTests(PortalFixture portal)
     }
 
     [Fact]
-    [Trait("Load", "HeavyPage")]
+    [Trait("Tier", "Release")]
     public async Task Request_can_be_tried_from_the_API_reference()
     {
         var key = $"tried-{Guid.NewGuid():n}";
@@ -54,7 +54,7 @@ public sealed class ApiPageTests(PortalFixture portal)
     /// Accept header selects between the two.
     /// </summary>
     [Fact]
-    [Trait("Load", "HeavyPage")]
+    [Trait("Tier", "Release")]
     public async Task Test_Request_button_of_the_API_reference_lists_keys_instead_of_opening_a_watch()
     {
         await using var tab = await portal.OpenAsync("/api");

@@ -7,6 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace DaprDynamo.BrowserTests.Pages;
 
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class ClipboardTests(PortalFixture portal)
 {
     private readonly string _key = $"copied-{Guid.NewGuid():N}";

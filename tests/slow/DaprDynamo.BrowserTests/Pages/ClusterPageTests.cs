@@ -61,6 +61,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Dead_node_can_restart_or_be_replaced_with_the_displayed_command()
     {
         Needs.Unix("it pastes a command into sh");

@@ -6,6 +6,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Links that the user follows before the page is interactive.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class EarlyNavigationTests(PortalFixture portal)
 {
     // Holds back the message that starts the circuit of the Keys page, until the test calls startCircuit().

@@ -9,6 +9,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests that Chromium's <c>EventSource</c> keeps reconnecting to a watch after temporary failures.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class EventSourceTests(PortalFixture fixture)
 {
     private const string WatchScript = """

@@ -5,6 +5,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests of the script behind the keys page's keyboard shortcuts.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class KeyShortcutTests(PortalFixture portal)
 {
     [Fact]

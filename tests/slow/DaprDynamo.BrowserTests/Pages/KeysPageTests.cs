@@ -15,6 +15,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     private const int PhoneHeight = 844;
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Deleted_key_with_siblings_can_be_restored_and_then_merged()
     {
         Needs.Chromium();
@@ -55,6 +56,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Editor_refuses_a_paste_that_would_break_the_connection()
     {
         Needs.Chromium();
@@ -107,6 +109,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Unsaved_edit_survives_navigation_and_reload_and_warns_of_newer_writes()
     {
         var key = $"edited-{Guid.NewGuid():N}";
@@ -143,6 +146,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Unsaved_edit_and_filter_survive_a_portal_restart()
     {
         Needs.Chromium();
@@ -163,6 +167,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Long_and_non_Latin_keys_fit_on_a_phone_screen()
     {
         Needs.Chromium();
@@ -192,6 +197,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Expiry_survives_save_rename_and_restore_and_the_list_follows_it()
     {
         var prefix = $"ttl-{Guid.NewGuid():N}";
@@ -230,6 +236,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Sizes_lead_to_the_largest_folder_and_its_largest_key()
     {
         Needs.Chromium();
@@ -249,6 +256,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Key_is_created_and_edited_by_keyboard_and_input_is_not_discarded_silently()
     {
         var key = $"keyboard-{Guid.NewGuid():N}";
@@ -294,6 +302,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Stored_markup_is_previewed_and_downloaded_as_text()
     {
         const string Markup = "<svg xmlns='http://www.w3.org/2000/svg' id='stored'><text>Hello</text></svg>";

@@ -12,6 +12,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 /// Tests typing into every input over a slow network, where the server's response to a keystroke arrives after later keystrokes.
 /// </summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
 {
     private const int RoundTripMs = 500;
@@ -68,7 +69,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Format_button_does_not_overwrite_text_typed_right_after_the_click()
     {
         Needs.Chromium();
@@ -95,7 +95,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Key_dialogs_use_the_complete_typed_text_on_a_slow_network()
     {
         var tab = await OpenAsync($"/keys?prefix={_key}");
@@ -123,7 +122,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData("/keys", "Find keys", "a b.c", "search=a%20b.c123")]
     [InlineData("/traces", "Key contains", "a b.c", "key=a%20b.c123")]
     [InlineData("/traces", "Min. ms", "0.050", "minMs=0.050123")]
@@ -145,7 +143,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Search_text_is_kept_when_a_filter_is_clicked_and_cleared_by_Show_all_keys()
     {
         var tab = await OpenAsync("/keys");
@@ -160,7 +157,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData("/keys", "Find keys")]
     [InlineData("/traces", "Key contains")]
     [InlineData("/cluster?tab=audit", "Filter")]
@@ -179,7 +175,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Overview_inputs_lose_no_keystroke()
     {
         var tab = await OpenAsync("/");
@@ -209,7 +204,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Editing_both_time_range_fields_before_the_server_responds_keeps_both_edits()
     {
         var tab = await OpenAsync("/charts?from=2020-01-10T10:00:00Z&to=2020-01-20T10:00:00Z");
@@ -224,7 +218,6 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Ring_change_forms_use_the_complete_typed_text_on_a_slow_network()
     {
         var tab = await OpenAsync("/cluster?change=join");

@@ -30,6 +30,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Time_range_selected_by_button_or_drag_is_stored_in_the_URL()
     {
         await portal.CreateAsync($"metrics-{Guid.NewGuid():n}", 1);
@@ -56,6 +57,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Keyboard_opens_the_failed_traces_of_a_point_in_the_browser_zone()
     {
         await using var tab = await portal.OpenAsync("/charts?node=node-1&operation=create");
@@ -78,6 +80,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Hot_prefix_opens_its_keys()
     {
         await portal.CreateAsync($"metrics/{Guid.NewGuid():n}", 1);

@@ -8,6 +8,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests that the documented nginx configurations work, and that a page behind a misconfigured proxy reports the cause.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class NginxTests(PortalFixture portal)
 {
     private const string HostDirective = "proxy_set_header Host $http_host;";
@@ -31,7 +32,6 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Documented_configuration_for_two_portals_works()
     {
         Needs.Nginx();
@@ -43,7 +43,6 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Sign_in_page_reports_a_misconfigured_proxy(bool changesHost)
@@ -76,7 +75,6 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Page_and_log_report_missing_sticky_sessions()
     {
         NeedsPrograms();
@@ -89,7 +87,6 @@ public sealed class NginxTests(PortalFixture portal)
     }
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData("location /_framework/ { return 404; }", "did not load")]
     [InlineData("location /_blazor { return 404; }", "cannot open its connection")]
     [InlineData("if ($request_method = POST) { return 502; }", "The portal is not responding")]

@@ -13,6 +13,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 /// requests, and sends a user's claims only from its UserInfo endpoint.
 /// </summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class NodeOidcProviderTests(PortalFixture fixture)
 {
     private const string Secret = "a secret: with +, % and &";

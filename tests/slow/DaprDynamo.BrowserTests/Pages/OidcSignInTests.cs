@@ -11,6 +11,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests single sign-on against a real provider. The portal runs in the test process, so that a test can move its clock.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class OidcSignInTests(PortalFixture fixture, TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
     private readonly ShiftedClock _clock = new();

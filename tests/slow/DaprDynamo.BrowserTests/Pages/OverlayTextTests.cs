@@ -8,6 +8,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests that text which lies over other content is readable in both themes.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class OverlayTextTests(PortalFixture portal)
 {
     private static readonly ColorScheme[] Themes = [ColorScheme.Light, ColorScheme.Dark];

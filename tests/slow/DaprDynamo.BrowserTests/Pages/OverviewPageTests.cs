@@ -43,6 +43,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Node_table_shows_every_row_on_a_laptop_with_the_Demo_bar()
     {
         Needs.Chromium();
@@ -59,6 +60,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Locating_a_key_shows_its_partition_and_puts_the_key_in_the_URL()
     {
         await using var tab = await portal.OpenAsync("/?key=cart");
@@ -75,6 +77,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     [Theory]
     [InlineData("/", ".safety")]
     [InlineData("/cluster/actions/restart", ".restart")]
+    [Trait("Tier", "Release")]
     public async Task Page_without_a_connection_does_not_say_that_a_node_can_stop(string path, string verdicts)
     {
         Needs.Chromium();
@@ -100,6 +103,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Overview_shows_a_node_failure_and_recovery_without_a_reload()
     {
         await using var tab = await portal.OpenAsync("/");
@@ -127,6 +131,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Slider_moves_the_page_to_the_past_and_back_even_during_playback()
     {
         await using var tab = await portal.OpenAsync("/");
@@ -142,6 +147,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Request_animation_respects_reduced_motion()
     {
         await using var tab = await portal.OpenAsync("/");
@@ -174,6 +180,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Demo_buttons_generate_traffic_add_a_node_and_create_a_conflict()
     {
         Needs.Chromium();

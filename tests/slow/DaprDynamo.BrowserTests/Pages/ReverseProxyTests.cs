@@ -6,6 +6,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests the portal in a browser, behind a reverse proxy that serves it under a path prefix.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class ReverseProxyTests(PortalFixture portal)
 {
     [Fact]

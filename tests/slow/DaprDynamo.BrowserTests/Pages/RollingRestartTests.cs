@@ -9,13 +9,13 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests a rolling restart in a local cluster of its own, so that the shared cluster is not disturbed.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class RollingRestartTests(PortalFixture shared)
 {
     [Fact]
     public Task Local_cluster_restarts_every_node_across_a_page_reload() => RestartLocalClusterAsync(isInMemory: false);
 
     [Fact]
-    [Trait("Tier", "Release")]
     public Task Local_in_memory_cluster_restarts_every_node_and_keeps_its_data() => RestartLocalClusterAsync(isInMemory: true);
 
     private async Task RestartLocalClusterAsync(bool isInMemory)

@@ -46,6 +46,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Selected_theme_persists_and_applies_before_the_first_paint()
     {
         Needs.Chromium();
@@ -72,6 +73,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Time_zone_is_named_and_can_be_switched_to_UTC()
     {
         Needs.Chromium();
@@ -91,6 +93,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Search_opens_the_API_reference_from_the_keyboard()
     {
         await using var tab = await portal.OpenAsync("/events");
@@ -102,6 +105,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Live_pages_are_excluded_from_translation()
     {
         await using var tab = await portal.OpenAsync("/");
@@ -109,6 +113,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Skip_link_comes_first_and_the_Tab_key_reaches_every_navigation_link()
     {
         await using var tab = await portal.OpenAsync("/events");
@@ -118,15 +123,17 @@ public sealed class ShellTests(PortalFixture portal)
             "Skip to content",
             await tab.Page.EvaluateAsync<string>(
                 "() => document.querySelector('a[href], button, input, select, [tabindex=\"0\"]').textContent"));
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).FocusAsync();
+        var navigation = tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" });
+        await navigation.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).FocusAsync();
         foreach (var (_, title) in Pages.Skip(1).Select(page => page.Data))
         {
             await tab.Page.Keyboard.PressAsync("Tab");
-            await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = title, Exact = true })).ToBeFocusedAsync();
+            await Assertions.Expect(navigation.GetByRole(AriaRole.Link, new() { Name = title, Exact = true })).ToBeFocusedAsync();
         }
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Search_loses_no_keystroke_on_a_slow_machine()
     {
         Needs.Chromium();
@@ -155,6 +162,7 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Unknown_URL_shows_a_not_found_page_with_navigation()
     {
         Needs.Chromium();

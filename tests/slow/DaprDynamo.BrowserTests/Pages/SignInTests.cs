@@ -35,6 +35,7 @@ public sealed class SignInTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Sign_out_applies_to_all_tabs()
     {
         await using var tab = await portal.Browser.OpenAsync((await portal.GetPortalWithTokensAsync()).Address);
@@ -51,6 +52,7 @@ public sealed class SignInTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task EventSource_closes_after_sign_out()
     {
         await using var tab = await portal.Browser.OpenAsync((await portal.GetPortalWithTokensAsync()).Address);
@@ -72,6 +74,7 @@ public sealed class SignInTests(PortalFixture portal)
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData(BrowserFixture.HostName)]
+    [Trait("Tier", "Release")]
     public async Task Cross_origin_image_request_does_not_renew_a_key(string host)
     {
         Needs.Chromium();
@@ -90,6 +93,7 @@ public sealed class SignInTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Page_on_another_port_cannot_open_WebSockets_with_the_sign_in_cookie()
     {
         var portalAddress = (await portal.GetPortalWithTokensAsync()).Address;
@@ -114,6 +118,7 @@ public sealed class SignInTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Open_page_loses_write_access_when_the_browser_signs_in_as_a_viewer()
     {
         await using var tab = await portal.Browser.OpenAsync((await portal.GetPortalWithTokensAsync()).Address);

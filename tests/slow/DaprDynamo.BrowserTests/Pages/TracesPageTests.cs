@@ -45,6 +45,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Batch_through_the_portal_is_one_trace_that_its_caller_filter_finds()
     {
         await using var tab = await portal.OpenAsync("/traces?caller=checkout-app");
@@ -63,6 +64,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Rejection_by_the_portal_is_found_by_the_trace_ID_that_the_client_got()
     {
         Needs.Chromium();
@@ -80,6 +82,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Page_state_survives_a_dropped_connection()
     {
         Needs.Chromium();
@@ -112,6 +115,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Tapping_a_trace_row_opens_that_trace_even_while_new_traces_arrive()
     {
         Needs.Chromium();
@@ -137,6 +141,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Trace_list_under_load_keeps_focus_and_bounds_traffic_and_DOM_size()
     {
         Needs.Chromium();
@@ -185,6 +190,7 @@ public sealed class TracesPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Sorted_long_list_scrolls_without_gaps()
     {
         Needs.Chromium();

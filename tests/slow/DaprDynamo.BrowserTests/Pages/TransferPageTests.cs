@@ -53,6 +53,7 @@ public sealed class TransferPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Each_file_starts_without_the_options_of_the_previous_one()
     {
         await using var tab = await portal.OpenAsync("/keys/import-export");
@@ -69,6 +70,7 @@ public sealed class TransferPageTests(PortalFixture portal)
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Result_of_a_dry_run_is_removed_when_the_user_chooses_to_replace_keys()
     {
         var key = $"{Guid.NewGuid():N}";

@@ -9,6 +9,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 
 /// <summary>Tests that typed text is neither lost on a broken connection nor corrupted by the browser's undo command.</summary>
 [Collection(PortalFixture.Name)]
+[Trait("Tier", "Release")]
 public sealed class TypedTextTests(PortalFixture portal)
 {
     private readonly string _key = $"typed-{Guid.NewGuid():N}";

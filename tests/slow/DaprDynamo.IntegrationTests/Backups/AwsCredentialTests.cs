@@ -10,6 +10,7 @@ namespace DaprDynamo.IntegrationTests.Backups;
 /// Runs the tool with each kind of AWS credentials. It is a process, because the SDK reads the real environment, and loads assemblies from
 /// the tool's folder. Every address that the SDK could call is that of <see cref="FakeAws"/>.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class AwsCredentialTests
 {
     private const string WebIdentity = $"AWS_ROLE_ARN={FakeAws.RoleArn} AWS_WEB_IDENTITY_TOKEN_FILE=FOLDER/token";

@@ -16,6 +16,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Tests the messages and exit codes of <c>backup</c> and <c>restore</c>.</summary>
+[Trait("Tier", "Release")]
 public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<RecordingNode>, IDisposable
 {
     private readonly ToolRun _tool = new((ClusterConnectionSettings.AddressVariable, node.Address.ToString()));

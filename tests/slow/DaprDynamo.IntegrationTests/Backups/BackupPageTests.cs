@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Follows the walkthrough of <c>backup.md</c> with the real tool, and compares each output with the one on the page.</summary>
+[Trait("Tier", "Release")]
 public sealed class BackupPageTests : IAsyncDisposable
 {
     private const string Start = "daprdynamo start ";

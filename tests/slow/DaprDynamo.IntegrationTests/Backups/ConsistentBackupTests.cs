@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Takes consistent backups of three node processes while money is transferred.</summary>
+[Trait("Tier", "Release")]
 public sealed class ConsistentBackupTests(SeaweedServer s3, ITestOutputHelper output) : IClassFixture<SeaweedServer>
 {
     [Fact]
@@ -19,7 +20,6 @@ public sealed class ConsistentBackupTests(SeaweedServer s3, ITestOutputHelper ou
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Release")]
     public Task Twenty_backups_during_transfers_match_their_ledger(bool usesS3) => BackUpDuringTransfersAsync(count: 20, usesS3);
 
     [Theory]

@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Follows three node processes with the real tool while money is transferred.</summary>
+[Trait("Tier", "Release")]
 public sealed class ContinuousBackupTests(SeaweedServer s3, ITestOutputHelper output) : IClassFixture<SeaweedServer>
 {
     private const string Url = $"s3://{SeaweedServer.Bucket}/followed";

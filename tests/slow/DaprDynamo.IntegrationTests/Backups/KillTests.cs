@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Kills the tool and a node during a restore and during a backup, on real processes.</summary>
+[Trait("Tier", "Release")]
 public sealed class KillTests : IDisposable
 {
     private const int KeyCount = 300;

@@ -7,6 +7,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Tests which requests the tool sends to SeaweedFS, and what it does if they fail.</summary>
+[Trait("Tier", "Release")]
 public sealed class S3RequestTests(SeaweedServer s3, InterruptionTests.OneNode node)
     : IClassFixture<SeaweedServer>, IClassFixture<InterruptionTests.OneNode>, IAsyncDisposable
 {

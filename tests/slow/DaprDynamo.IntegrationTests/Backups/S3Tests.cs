@@ -11,6 +11,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.IntegrationTests.Backups;
 
 /// <summary>Tests backups in S3 against SeaweedFS.</summary>
+[Trait("Tier", "Release")]
 public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixture<SeaweedServer>, IClassFixture<RecordingNode>
 {
     // The prefix of both the test's keys and its objects.

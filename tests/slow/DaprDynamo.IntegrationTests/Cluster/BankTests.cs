@@ -7,13 +7,13 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Moves money between accounts in transactions while nodes are killed and frozen.</summary>
+[Trait("Tier", "Release")]
 public sealed partial class BankTests(ITestOutputHelper output)
 {
     [Fact]
     public Task Money_is_conserved_while_a_node_is_killed_and_another_frozen() => RunAsync(nodeCount: 3, faultCount: 2);
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData(3)]
     [InlineData(5)]
     public Task Money_is_conserved_through_many_kills_and_freezes(int nodeCount) => RunAsync(nodeCount, faultCount: 20);

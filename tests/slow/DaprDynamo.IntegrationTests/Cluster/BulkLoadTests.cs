@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Runs the bulk-load benchmark on a small scale: many clients write real data, and a node is killed halfway through.</summary>
+[Trait("Tier", "Release")]
 public sealed class BulkLoadTests(ITestOutputHelper output)
 {
     [Fact]

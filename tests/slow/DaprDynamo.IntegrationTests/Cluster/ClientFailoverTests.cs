@@ -5,6 +5,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests failover of a typed client that is configured with two nodes, while each node in turn is killed and restarted.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private const int Clients = 8;

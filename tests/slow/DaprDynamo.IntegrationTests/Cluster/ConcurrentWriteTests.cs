@@ -5,6 +5,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests clients that write the same key at the same time through different nodes.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class ConcurrentWriteTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     [Fact]

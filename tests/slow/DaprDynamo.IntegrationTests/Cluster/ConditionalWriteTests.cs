@@ -11,6 +11,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// succeed. Patches run beside them.
 /// </summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private const int Clients = 16;

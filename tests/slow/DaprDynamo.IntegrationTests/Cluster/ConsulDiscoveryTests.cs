@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests discovery through a real Consul agent, by nodes that have no sidecars.</summary>
+[Trait("Tier", "Release")]
 public sealed class ConsulDiscoveryTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests which requests still succeed while nodes are down, and which errors the others get.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class DeadNodeTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private const int Keys = 40;

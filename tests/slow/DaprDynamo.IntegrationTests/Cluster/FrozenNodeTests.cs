@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests that hedged requests get around a paused node before any node suspects it.</summary>
+[Trait("Tier", "Release")]
 public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOutputHelper output)
     : ClusterTest(nodes, output), IClassFixture<FrozenNodeTests.HedgingNodes>
 {

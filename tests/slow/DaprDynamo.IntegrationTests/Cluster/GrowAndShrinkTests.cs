@@ -11,6 +11,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// Nodes join and leave one at a time while clients read and write continuously. The cluster grows from three nodes to four and shrinks
 /// again. In a measurement run (<c>DYNAMO_TEST_KEYS</c> is set), it grows to five.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class GrowAndShrinkTests(ITestOutputHelper output)
 {
     /// <summary>The number of keys in a measurement run; null in an ordinary test run.</summary>

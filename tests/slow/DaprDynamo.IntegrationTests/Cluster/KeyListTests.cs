@@ -8,6 +8,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests the admin API's key listing on the shared cluster, which also holds the keys of other tests.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class KeyListTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private const string Value = """{"a":1}""";

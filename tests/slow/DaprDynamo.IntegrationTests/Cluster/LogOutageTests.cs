@@ -7,6 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Checks that a node with 256 MiB of memory keeps serving and stops promptly, even if its log sinks are down or hang.</summary>
+[Trait("Tier", "Release")]
 public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
 {
     private const long MemorySizeBytes = 256 * 1024 * 1024;
@@ -20,7 +21,6 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
     private string Address => $"http://127.0.0.1:{_firstPort}";
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Node_serves_a_million_requests_while_Seq_is_down_slow_and_rejecting()
     {
         const int requestsPerPhase = 333_340;
@@ -51,7 +51,6 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData("--Serilog:MinimumLevel:Default=Information")]
     [InlineData("--Serilog:WriteTo:0:Name=Console")]
     public async Task Node_serves_requests_and_shuts_down_in_time_while_all_log_sinks_hang(string setting)

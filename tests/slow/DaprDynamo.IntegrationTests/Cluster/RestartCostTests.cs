@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Limits the bytes that real nodes read for a restart and its repairs, which must not follow the size of the store.</summary>
+[Trait("Tier", "Release")]
 public sealed class RestartCostTests
 {
     private const int StoredMiB = 48;

@@ -5,6 +5,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests the data that nodes serve after a crash or the loss of a disk.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class ReturningNodeTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     [Fact]

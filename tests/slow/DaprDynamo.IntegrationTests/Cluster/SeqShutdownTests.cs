@@ -5,6 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Checks that the log flush at shutdown has a time limit, so that a node exits before its service manager kills it.</summary>
+[Trait("Tier", "Release")]
 public sealed class SeqShutdownTests
 {
     /// <summary>

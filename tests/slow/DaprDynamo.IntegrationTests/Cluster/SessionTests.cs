@@ -13,6 +13,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests two instances of an ASP.NET Core application that store their sessions in the cluster.</summary>
 [Collection(FiveNodes.Name)]
+[Trait("Tier", "Release")]
 public sealed class SessionTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private readonly string _prefix = NewKeys(1)[0];

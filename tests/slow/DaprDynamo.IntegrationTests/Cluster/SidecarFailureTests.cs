@@ -11,6 +11,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// on an address that only its own sidecar knows and rejects peers that bypass the sidecar, so the test can pass only if all replication
 /// goes through Dapr.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class SidecarFailureTests(ITestOutputHelper output)
 {
     private const int KeyCount = 60;

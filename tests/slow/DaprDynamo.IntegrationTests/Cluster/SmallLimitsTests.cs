@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Tests a node process that has few file descriptors or little memory.</summary>
+[Trait("Tier", "Release")]
 public sealed class SmallLimitsTests
 {
     private const int Descriptors = 1024;
@@ -90,7 +91,6 @@ public sealed class SmallLimitsTests
     }
 
     [Fact]
-    [Trait("Tier", "Release")]
     public async Task Concurrent_batches_on_large_values_succeed_on_a_node_with_little_memory()
     {
         using var folder = new TempFolder();

@@ -13,6 +13,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>Rotates every token by the commands of the manual, on three nodes, a portal and a state store that are under load.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "Release")]
 public sealed partial class TokenRotationTests : IDisposable
 {
     private const string Manual = "src/docs/security.md";

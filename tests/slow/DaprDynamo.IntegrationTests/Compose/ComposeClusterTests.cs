@@ -14,6 +14,7 @@ namespace DaprDynamo.IntegrationTests.Compose;
 /// throughout. If <c>DAPRD_PATH</c> and <c>SENTRY_PATH</c> are set, the real Dapr programs replace the fake sidecar. If
 /// <c>PROMETHEUS_PATH</c> is set, Prometheus runs too.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class ComposeClusterTests(ITestOutputHelper output) : IAsyncDisposable
 {
     /// <summary>

@@ -42,6 +42,7 @@ public sealed partial class ComposeFileTests
     // Check the security settings statically. ComposeClusterTests would not notice their absence in CI, which runs neither Sentry nor
     // Prometheus and has no mTLS.
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Compose_infrastructure_services_require_mutual_TLS_or_listen_on_loopback()
     {
         using var folder = await ComposeFolder.CreateAsync();
@@ -66,6 +67,7 @@ public sealed partial class ComposeFileTests
     [Theory]
     [InlineData(ComposeFolder.FirstHost)]
     [InlineData(ComposeFolder.FurtherHost)]
+    [Trait("Tier", "Release")]
     public async Task Missing_environment_variable_fails_Compose_with_an_error_that_names_it(string file)
     {
         using var folder = await ComposeFolder.CreateAsync();
@@ -89,6 +91,7 @@ public sealed partial class ComposeFileTests
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
+    [Trait("Tier", "Release")]
     public async Task Generated_credentials_are_distinct_owner_only_and_never_overwritten()
     {
         using var folder = await ComposeFolder.CreateAsync();

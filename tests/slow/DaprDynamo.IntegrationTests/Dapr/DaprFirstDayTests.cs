@@ -7,6 +7,7 @@ namespace DaprDynamo.IntegrationTests.Dapr;
 
 /// <summary>Manages nodes that have only Dapr app IDs with the tool, through one member, and stops a sidecar.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "Release")]
 public sealed class DaprFirstDayTests : IDisposable
 {
     private const string ToolAssembly = "DaprDynamo.LocalCluster.dll";

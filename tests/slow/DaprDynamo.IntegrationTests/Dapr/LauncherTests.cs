@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Dapr;
 
 /// <summary>Runs a copy of <c>dapr/launcher</c> as the run files do, with small programs in place of the node and the portal.</summary>
+[Trait("Tier", "Release")]
 public sealed class LauncherTests : IDisposable
 {
     private static readonly string[] Apps = ["Node", "Node", "Portal"];

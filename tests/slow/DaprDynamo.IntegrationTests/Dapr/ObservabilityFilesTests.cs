@@ -13,6 +13,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Dapr;
 
 /// <summary>Checks the Grafana dashboard and the Prometheus alerts against the metrics that a real node exports.</summary>
+[Trait("Tier", "Release")]
 public sealed partial class ObservabilityFilesTests : IAsyncLifetime
 {
     private static readonly string Folder = Path.Combine(Programs.RepositoryRoot, "dapr", "observability");

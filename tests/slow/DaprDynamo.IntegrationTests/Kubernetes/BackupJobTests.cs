@@ -12,6 +12,7 @@ namespace DaprDynamo.IntegrationTests.Kubernetes;
 /// Runs the tool as a process with the arguments and environment of the chart's CronJob. Only the service's address and the volume's path
 /// are replaced.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServer>
 {
     private const string Name = $"{RenderedChart.Release}-daprdynamo";

@@ -9,6 +9,7 @@ namespace DaprDynamo.IntegrationTests.Kubernetes;
 /// <summary>
 /// Runs nodes and the portal as processes with the settings that the Helm chart renders. Only addresses and paths are replaced.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class ChartClusterTests : IAsyncLifetime
 {
     private const string Node = "DaprDynamo.Node.dll";

@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
 /// <summary>Runs a portal process with the values that the chart's README gives for a private CA.</summary>
+[Trait("Tier", "Release")]
 public sealed class ChartPrivateCaTests
 {
     private const string Variable = "SSL_CERT_DIR";

@@ -30,6 +30,7 @@ public sealed class ChartTests
     [Theory]
     [InlineData("Direct", 1)]
     [InlineData("Dapr", 4)]
+    [Trait("Tier", "Release")]
     public async Task Pods_have_a_restricted_security_context_and_each_node_has_its_own_app_id(string transport, int sets)
     {
         var chart = await RenderedChart.RenderAsync(
@@ -59,6 +60,7 @@ public sealed class ChartTests
     [Theory]
     [InlineData("nodes.count=5", null, 3)]
     [InlineData("nodes.count=1", "IfNoneFound", 1)]
+    [Trait("Tier", "Release")]
     public async Task Empty_pods_need_a_majority_of_named_seeds_to_create_a_cluster(string value, string? creation, int namedCount)
     {
         var chart = await RenderedChart.RenderAsync(value);
@@ -71,6 +73,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Backup_job_runs_a_valid_command_and_may_reach_the_nodes()
     {
         var chart = await RenderedChart.RenderAsync(
@@ -98,6 +101,7 @@ public sealed class ChartTests
     [InlineData("1.34", "", null)]
     [InlineData("1.35", "", "zone-eu-1a")]
     [InlineData("1.35", "rack-1", "rack-1")]
+    [Trait("Tier", "Release")]
     public async Task Zone_comes_from_the_topology_label_unless_it_is_configured(string kubernetes, string value, string? zone)
     {
         var chart = await RenderedChart.RenderForAsync(kubernetes, $"nodes.zone={value}");
@@ -108,6 +112,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Node_settings_become_environment_variables_but_setting_NodeId_is_rejected()
     {
         var chart = await RenderedChart.RenderAsync(
@@ -127,6 +132,7 @@ public sealed class ChartTests
     [Theory]
     [InlineData("tokens.metrics=true", true)]
     [InlineData("tokens.metrics=false", false)]
+    [Trait("Tier", "Release")]
     public async Task Nodes_and_portal_share_a_metrics_token_when_it_is_enabled(string value, bool hasToken)
     {
         var chart = await RenderedChart.RenderAsync(value);
@@ -141,6 +147,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Node_and_portal_start_from_the_mounted_secret_with_all_optional_keys()
     {
         var chart = await RenderedChart.RenderAsync(
@@ -189,6 +196,7 @@ public sealed class ChartTests
     [InlineData("dapr.enabled=true", false, 1)]
     [InlineData("nodes.transport=Dapr", false, 4)]
     [InlineData("nodes.transport=Dapr", true, 4)]
+    [Trait("Tier", "Release")]
     public async Task Sidecar_secret_store_is_disabled_if_no_service_account_token_is_mounted(string mode, bool hasToken, int sidecars)
     {
         var chart = await RenderedChart.RenderAsync(mode, $"serviceAccount.automountToken={(hasToken ? "true" : "false")}");
@@ -203,6 +211,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task User_annotation_overrides_the_default_of_the_chart()
     {
         var (exitCode, output) = await RenderedChart.HelmAsync(
@@ -217,6 +226,7 @@ public sealed class ChartTests
     [Theory]
     [InlineData("StatefulSet", "nodes")]
     [InlineData("Deployment", "portal")]
+    [Trait("Tier", "Release")]
     public async Task Pods_get_the_configured_labels_image_repository_and_service_account(string kind, string section)
     {
         var chart = await RenderedChart.RenderAsync(
@@ -231,6 +241,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Existing_service_account_is_used_and_not_created()
     {
         var chart = await RenderedChart.RenderAsync("serviceAccount.name=existing");
@@ -247,6 +258,7 @@ public sealed class ChartTests
     [InlineData("backup.enabled=true,backup.s3.url=s3://b,backup.s3.kmsKey=k", "requires backup.s3.encryption")]
     [InlineData("serviceAccount.annotations.role=reader", "requires serviceAccount.create=true")]
     [InlineData(@"nodes.podLabels.app\.kubernetes\.io/name=other", "podLabels cannot set app.kubernetes.io/name")]
+    [Trait("Tier", "Release")]
     public async Task Helm_value_that_cannot_take_effect_is_rejected_with_a_message(string value, string message)
     {
         var (exitCode, output) = await RenderedChart.HelmAsync("template", RenderedChart.Release, RenderedChart.Folder, "--set", value);
@@ -258,6 +270,7 @@ public sealed class ChartTests
     [Theory]
     [InlineData("true", true)]
     [InlineData("false", false)]
+    [Trait("Tier", "Release")]
     public async Task Parent_chart_includes_the_chart_only_if_it_is_enabled(string enabled, bool isIncluded)
     {
         using var parent = new TempFolder();
@@ -277,6 +290,7 @@ public sealed class ChartTests
     }
 
     [Fact]
+    [Trait("Tier", "Release")]
     public async Task Chart_renders_valid_names_and_YAML_values_as_a_subchart_with_a_camel_case_alias()
     {
         using var parent = new TempFolder();

@@ -5,6 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
 /// <summary>Tests that the tokens stay out of the manifest, which a rollback applies again, and that no upgrade loses them.</summary>
+[Trait("Tier", "Release")]
 public sealed class ChartTokenTests
 {
     private const string Hook = "helm.sh/hook";

@@ -8,6 +8,7 @@ namespace DaprDynamo.IntegrationTests.Kubernetes;
 /// <summary>
 /// Tests the parts of the chart that make upgrades and restarts safe: probes, immutable fields and the check before a rollout.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class ChartUpgradeTests
 {
     private const string Name = $"{RenderedChart.Release}-daprdynamo";

@@ -12,6 +12,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
 /// <summary>How the chart gives nodes their zones before Kubernetes 1.35, and spreads them.</summary>
+[Trait("Tier", "Release")]
 public sealed class ChartZoneTests
 {
     private const string Name = "store-daprdynamo";

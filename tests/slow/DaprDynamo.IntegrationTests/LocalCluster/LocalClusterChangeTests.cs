@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.LocalCluster;
 
 /// <summary>Tests adding and removing nodes while the local cluster is running.</summary>
+[Trait("Tier", "Release")]
 public sealed class LocalClusterChangeTests : IDisposable
 {
     private const int NodeCount = 3;

@@ -10,6 +10,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.LocalCluster;
 
 /// <summary>When the local cluster cannot start, the tool prints one clear message and no stack trace.</summary>
+[Trait("Tier", "Release")]
 public sealed class LocalClusterErrorTests : IDisposable
 {
     private const int NodeCount = 5;

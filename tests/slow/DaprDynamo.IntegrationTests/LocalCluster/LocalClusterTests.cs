@@ -8,6 +8,7 @@ namespace DaprDynamo.IntegrationTests.LocalCluster;
 /// <summary>
 /// Tests the local cluster that the command-line tool starts, as a developer uses it when trying the store for the first time.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class LocalClusterTests(ITestOutputHelper output) : IDisposable
 {
     private const int NodeCount = 5;

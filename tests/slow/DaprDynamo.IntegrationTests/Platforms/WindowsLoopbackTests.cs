@@ -8,6 +8,7 @@ namespace DaprDynamo.IntegrationTests.Platforms;
 /// Imitates Windows, where <c>localhost</c> resolves to <c>::1</c> first, and a closed port refuses a connection only after two seconds.
 /// Here it never refuses, so a program that waits for the refusal fails whatever its timeout is.
 /// </summary>
+[Trait("Tier", "Release")]
 public sealed class WindowsLoopbackTests
 {
     // A refusal is a reset with sequence number 0.

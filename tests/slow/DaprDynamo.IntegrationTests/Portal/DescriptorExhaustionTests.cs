@@ -5,6 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Portal;
 
 /// <summary>Tests the diagnosis of a real node that cannot open another file, not even to count its open files.</summary>
+[Trait("Tier", "Release")]
 public sealed class DescriptorExhaustionTests
 {
     [Fact]

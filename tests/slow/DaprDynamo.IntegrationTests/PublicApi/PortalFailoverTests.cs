@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.PublicApi;
 
 /// <summary>Checks that the portal fails over to the remaining nodes as soon as a node dies.</summary>
+[Trait("Tier", "Release")]
 public sealed class PortalFailoverTests(ITestOutputHelper output)
 {
     private const int Keys = 60;

@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.PublicApi;
 
 /// <summary>Checks that the fake sidecar enforces the same limits as a real one: the API token and the maximum body size.</summary>
+[Trait("Tier", "Release")]
 public sealed class SidecarLimitsTests
 {
     private const int MaxBodySizeBytes = 64 * 1024 * 1024;

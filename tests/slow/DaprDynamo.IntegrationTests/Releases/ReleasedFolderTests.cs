@@ -8,6 +8,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -32,6 +33,9 @@ public sealed class ReleasedFolderTests
 
     /// <summary>The commits that were released, oldest first.</summary>
     public static TheoryData<string> Releases => ["80e1483", .. Release.All.Select(release => release.Commit)];
+
+    /// <summary>The permanent settings with which <c>pack.sh</c> has created the clusters.</summary>
+    internal static Dictionary<string, string?> Settings => new() { ["Dynamo:Partitions"] = "16", ["Dynamo:Replicas"] = "2" };
 
     private static int LargeKeyCountOf(string release) => Release.Since("0.3.0").Any(each => each.Commit == release) ? 6 : 0;
 
@@ -115,13 +119,29 @@ public sealed class ReleasedFolderTests
     [MemberData(nameof(Releases))]
     public async Task Current_nodes_serve_the_data_folders_of_an_earlier_release(string release)
     {
+        await using var cluster = await TestCluster.OpenAsync(PathOf(release), Settings);
+
+        await AssertDataIsServedAsync(release, cluster.Http, cluster[1].Address);
+    }
+
+    /// <summary>The release check also runs this test with the native node.</summary>
+    [Theory]
+    [MemberData(nameof(Releases))]
+    [Trait("Tier", "Release")]
+    public async Task Node_processes_serve_the_data_folders_of_an_earlier_release(string release)
+    {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
             InitialDataArchive = PathOf(release),
-            MoreArguments = ["--Dynamo:Partitions=16", "--Dynamo:Replicas=2"],
+            MoreArguments = [.. Settings.Select(setting => $"--{setting.Key}={setting.Value}")],
         });
 
-        var api = new KeyApi(cluster.Http, cluster.Nodes[0].Address);
+        await AssertDataIsServedAsync(release, cluster.Http, cluster.Nodes[0].Address);
+    }
+
+    private static async Task AssertDataIsServedAsync(string release, HttpClient http, Uri node)
+    {
+        var api = new KeyApi(http, node);
         foreach (var (key, values) in ExpectedOf(release))
         {
             var response = await api.GetAsync(key);
@@ -138,7 +158,7 @@ public sealed class ReleasedFolderTests
         if (release is not ("80e1483" or "1b46091"))
         {
             (await api.GetAsync(NewerKeys + "expiring")).ShouldBe(404);
-            var store = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address });
+            var store = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = node });
             var stored = await store.GetAsync<string>(NewerKeys + "conditional", ReadConsistency.Strong);
             Assert.Equal("first", stored.Value);
             Assert.True((await store.TryReplaceAsync(NewerKeys + "conditional", "second", stored.ETag!)).Replaced);
@@ -146,21 +166,20 @@ public sealed class ReleasedFolderTests
 
         if (IndexedKeyCountOf(release) > 0)
         {
-            await AssertIndexIsUsedAsync(cluster);
+            await AssertIndexIsUsedAsync(http, node);
         }
 
-        var members = (await cluster.Nodes[0].MembersAsync()).Members;
+        var members = (await http.GetFromJsonAsync<MembersResponse>(new Uri(node, "/admin/members")))!.Members;
         Assert.Equal([("node-1", "east"), ("node-2", "west"), ("node-3", "north")], members.Select(member => (member.NodeId, member.Zone)));
         Assert.All(members, member => Assert.Equal(MemberState.Ready, member.State));
     }
 
-    private static async Task AssertIndexIsUsedAsync(NodeCluster cluster)
+    private static async Task AssertIndexIsUsedAsync(HttpClient http, Uri node)
     {
-        var node = cluster.Nodes[0].Address;
-        var indexes = await cluster.Http.GetFromJsonAsync<IndexesResponse>(new Uri(node, "/admin/indexes"));
+        var indexes = await http.GetFromJsonAsync<IndexesResponse>(new Uri(node, "/admin/indexes"));
         Assert.Equal([(IndexedKeys, "@.site")], indexes!.Indexes.Select(index => (index.Prefix, index.Path)));
 
-        var page = await cluster.Http.GetFromJsonAsync<KeyNamePageResponse>(new Uri(node, $"/v1?prefix={IndexedKeys}&filter=@.site==0"));
+        var page = await http.GetFromJsonAsync<KeyNamePageResponse>(new Uri(node, $"/v1?prefix={IndexedKeys}&filter=@.site==0"));
         Assert.True(page!.Indexed);
         Assert.Equal(["0", "2", "4", "6"], page.Keys.Select(key => key[IndexedKeys.Length..]));
     }

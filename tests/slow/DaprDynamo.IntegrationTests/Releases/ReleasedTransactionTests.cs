@@ -3,6 +3,7 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -31,14 +32,10 @@ public sealed class ReleasedTransactionTests
         var undecidedKeys = locks.Where(held => held.Role.AttemptId != decision.AttemptId).Select(held => held.Key).Distinct().ToList();
         Assert.NotEmpty(undecidedKeys);
 
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
-        {
-            InitialDataArchive = archive,
-            MoreArguments = [$"--Dynamo:Partitions={Partitions}", "--Dynamo:Replicas=2"],
-        });
+        await using var cluster = await TestCluster.OpenAsync(archive, ReleasedFolderTests.Settings);
 
         var client = new DaprDynamoClient(
-            cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address, TimeoutMs = LongTimeouts.ClientTimeoutMs });
+            cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster[1].Address, TimeoutMs = LongTimeouts.ClientTimeoutMs });
         for (var number = 0; number < 500; number++)
         {
             Assert.Equal(number, (await client.GetAsync<int>($"decided/{number}", ReadConsistency.Strong)).Value);

@@ -5,10 +5,6 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Simulation;
 
 /// <summary>Proves that the checkers work, by injecting bugs that they must detect.</summary>
-/// <remarks>The searches are CPU-bound, so they run after the tests that wait in real time, which they would starve.</remarks>
-[Collection(nameof(InjectedBugTests))]
-[CollectionDefinition(nameof(InjectedBugTests), DisableParallelization = true)]
-[Trait("Load", "ManySeeds")]
 public class InjectedBugTests(ITestOutputHelper output)
 {
     // Where to start the searches that are long from seed 1: at the seed that last revealed the bug, which the test prints. An outdated
@@ -37,27 +33,33 @@ public class InjectedBugTests(ITestOutputHelper output)
 
     public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];
 
-    /// <summary>
-    /// Searches for a random seed that reveals the injected bug, instead of pinning one, because any change to the engine changes which
-    /// seeds do. Each workload is tuned so that one of the first few seeds reveals its bug.
-    /// </summary>
     [Theory]
     [MemberData(nameof(Mistakes))]
-    public void Injected_bug_is_caught_by_its_checker(string mistake)
-    {
-        var hunt = BugSearch.All.Single(hunt => hunt.Bug.ToString() == mistake);
-        // With one thread, the search finds the same seed in every run.
-        var caught = hunt.FindRevealingSeed(FirstSeeds.GetValueOrDefault(hunt.Bug, 1), threads: 1);
-        Assert.True(caught is not null, $"{mistake} went unnoticed for {BugSearch.MaxSeeds} seeds.");
+    [Trait("Tier", "Release")]
+    public void Injected_bug_is_caught_by_its_checker(string mistake) => AssertIsCaught(Enum.Parse<InjectedBug>(mistake));
 
-        // The same seed must pass without the bug, or else the violation proves nothing.
-        Assert.Empty(hunt.RunWithoutBug(caught.Value.Seed));
-        output.WriteLine($"Seed {caught.Value.Seed}: {caught.Value.Violation}");
-    }
+    [Fact]
+    public void Write_that_is_acknowledged_before_its_sync_is_caught() => AssertIsCaught(InjectedBug.AcknowledgesBeforeSync);
 
     [Fact]
     public void Every_injected_bug_has_a_test() =>
         Assert.Equal(
             Enum.GetValues<InjectedBug>().Where(mistake => mistake != InjectedBug.None),
             BugSearch.All.Select(hunt => hunt.Bug).Order());
+
+    /// <summary>
+    /// Searches for a random seed that reveals the injected bug, instead of pinning one, because any change to the engine changes which
+    /// seeds do. Each workload is tuned so that one of the first few seeds reveals its bug.
+    /// </summary>
+    private void AssertIsCaught(InjectedBug bug)
+    {
+        var hunt = BugSearch.All.Single(hunt => hunt.Bug == bug);
+        // With one thread, the search finds the same seed in every run.
+        var caught = hunt.FindRevealingSeed(FirstSeeds.GetValueOrDefault(bug, 1), threads: 1);
+        Assert.True(caught is not null, $"{bug} went unnoticed for {BugSearch.MaxSeeds} seeds.");
+
+        // The same seed must pass without the bug, or else the violation proves nothing.
+        Assert.Empty(hunt.RunWithoutBug(caught.Value.Seed));
+        output.WriteLine($"Seed {caught.Value.Seed}: {caught.Value.Violation}");
+    }
 }

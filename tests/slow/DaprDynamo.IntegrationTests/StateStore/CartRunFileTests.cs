@@ -10,6 +10,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Runs a copy of <c>dapr/dapr.cart.yaml</c> with the real Dapr CLI. The copy has free ports, and starts built programs.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "Release")]
 public sealed class CartRunFileTests : IDisposable
 {
     private const string WaitScript = "dapr/wait-for-state-store/.dapr/bin/daprd";

@@ -7,6 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>The start and the shutdown of the cart sample. These tests need none of Dapr's programs.</summary>
+[Trait("Tier", "Release")]
 public sealed class CartSampleTests : IDisposable
 {
     private const string StartWithCheckout = "Waiting for the Dapr sidecar";

@@ -5,6 +5,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>The cart sample with a real sidecar and the repository's component file.</summary>
+[Trait("Tier", "Release")]
 public sealed class DaprCartTests(DaprStateFixture dapr) : IClassFixture<DaprStateFixture>
 {
     private const string Sample = "DaprDynamo.CartSample.dll";

@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Eight clients increment one counter by ETag through a real sidecar, while each node and the state store are killed.</summary>
+[Trait("Tier", "Release")]
 public sealed class DaprCounterTests(DaprStateFixture dapr, ITestOutputHelper output) : IClassFixture<DaprStateFixture>
 {
     private const string Key = "counter";

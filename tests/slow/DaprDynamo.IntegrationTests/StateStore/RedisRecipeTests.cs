@@ -7,6 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>Runs the manual's recipe for moving state from Redis, on keys that a real sidecar has written there.</summary>
+[Trait("Tier", "Release")]
 public sealed class RedisRecipeTests(DaprStateFixture dapr) : IClassFixture<DaprStateFixture>, IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -14,6 +15,7 @@ public sealed class RedisRecipeTests(DaprStateFixture dapr) : IClassFixture<Dapr
     [Fact]
     public async Task Recipe_moves_values_and_expiries_from_Redis()
     {
+        Needs.Daprd();
         var port = LoopbackPorts.FindFreeRange(1);
         await using var redis = ChildProcess.StartProgram(
             "Redis", Needs.Program("redis-server"), ["--port", $"{port}", "--bind", "127.0.0.1", "--save", ""], _folder.Path);

@@ -9,6 +9,7 @@ using StateStoreClient = DaprDynamo.StateStore.Protocol.StateStore.StateStoreCli
 namespace DaprDynamo.IntegrationTests.StateStore;
 
 /// <summary>The ways in which the tool starts the state store, and what each leaves in the sockets folder.</summary>
+[Trait("Tier", "Release")]
 public sealed class StateStoreCommandTests : IDisposable
 {
     private readonly TempFolder _folder;

@@ -5,6 +5,7 @@ namespace DaprDynamo.IntegrationTests.Storage;
 
 /// <summary>Repeatedly kills a process that writes to a store, and verifies the store after each kill.</summary>
 /// <remarks>Set <c>DYNAMO_TEST_SEED</c> to kill the process at other points.</remarks>
+[Trait("Tier", "Release")]
 public sealed class CrashedStoreTests(ITestOutputHelper output)
 {
     private const int Kills = 20;

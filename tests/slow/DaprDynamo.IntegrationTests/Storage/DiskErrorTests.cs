@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Storage;
 
 /// <summary>Tests real processes whose disk operations fail with errors that strace injects.</summary>
+[Trait("Tier", "Release")]
 public sealed class DiskErrorTests
 {
     [Fact]

@@ -51,6 +51,17 @@ public sealed class TestCluster : IAsyncDisposable
             await cluster.WaitUntilReadyAsync();
         });
 
+    /// <summary>Starts durable nodes on the data folders in an archive, and waits until they are ready.</summary>
+    /// <param name="archive">A <c>.tar.gz</c> file with one folder for each node, from node-1 on.</param>
+    /// <param name="settings">Settings for every node, which override the defaults of <see cref="TestNode"/>.</param>
+    public static Task<TestCluster> OpenAsync(string archive, IReadOnlyDictionary<string, string?> settings) =>
+        CreateAsync(new Dictionary<string, string?>(settings) { ["Dynamo:Storage"] = "Sqlite" }, configure: null, async cluster =>
+        {
+            cluster._folder.Unpack(archive);
+            await cluster.StartTogetherAsync(Directory.GetDirectories(cluster._folder.Path).Length, hasInitialRing: false);
+            await cluster.WaitUntilReadyAsync();
+        });
+
     /// <summary>
     /// Starts the nodes and waits only for a stable ring. Use it with a manual clock, because a node needs time to pass to become ready.
     /// </summary>

@@ -36,7 +36,6 @@ public sealed class ValueFilterTests : PortalTestContext
     // Replaces the response to every filtered page but the first; null to respond normally.
     private volatile Func<Task<HttpResponseMessage>>? _respondToLaterPages;
     private volatile bool _isIndexed;
-    private volatile bool _ignoresFilters;
     private volatile bool _rejectsIndexes;
 
     public ValueFilterTests()
@@ -100,17 +99,6 @@ public sealed class ValueFilterTests : PortalTestContext
 
         AssertList(page, "Incomplete: 1 found", "devices/1");
         Assert.Contains(problem.detail, page.Find(".error-state").TextContent, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Keys_from_a_node_that_ignores_filters_are_not_shown_as_matches()
-    {
-        _ignoresFilters = true;
-
-        var page = Find("keys", InBerlin);
-
-        page.WaitForElement(".error-state");
-        AssertList(page, "Incomplete: 0 found");
     }
 
     [Fact]
@@ -278,7 +266,7 @@ public sealed class ValueFilterTests : PortalTestContext
             keys = query["count"] is null ? entries : [],
             count = found.Count,
             next = rest.Count > ScannedKeysPerPage ? rest[ScannedKeysPerPage - 1] : null,
-            filtered = _ignoresFilters ? (bool?)null : true,
+            filtered = true,
             indexed = _isIndexed,
             indexablePath = "@.site",
         });

@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Storage.FileFaults;
 
 /// <summary>Runs each <see cref="FaultScenario"/> once for each of its file operations, with that operation failing.</summary>
+[Trait("Tier", "Release")]
 public sealed class FileFaultTests
 {
     internal const int AccessDenied = 13;
@@ -18,7 +19,6 @@ public sealed class FileFaultTests
         RunAsync(IOError, isLasting: false, FaultSweep.Scenarios.Keys.Except(["first-start", "start-after-stop"], StringComparer.Ordinal));
 
     [Theory]
-    [Trait("Tier", "Release")]
     [InlineData(IOError, false)]
     [InlineData(IOError, true)]
     [InlineData(AccessDenied, false)]
