@@ -16,6 +16,9 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// </summary>
 internal sealed class ScriptedIdentityProvider : IAsyncDisposable
 {
+    // Generating a key takes longer than most tests, so all providers start with this one.
+    private static readonly RSAParameters SharedKey = GenerateKey();
+
     private readonly WebApplication _host;
 
     private ScriptedIdentityProvider(X509Certificate2? certificate)
@@ -46,7 +49,7 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
     /// <summary>Creates the UserInfo response; null if the provider has no such endpoint.</summary>
     internal Func<IResult>? UserInfo { get; set; }
 
-    internal RsaSecurityKey PublishedKey { get; set; } = CreateKey();
+    internal RsaSecurityKey PublishedKey { get; set; } = GetSharedKey();
 
     /// <summary>The key that signs ID tokens; null for <see cref="PublishedKey"/>.</summary>
     internal RsaSecurityKey? SigningKey { get; set; }
@@ -59,11 +62,9 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
 
     internal int TokenRequestCount { get; private set; }
 
-    internal static RsaSecurityKey CreateKey()
-    {
-        using var rsa = RSA.Create(2048);
-        return new(rsa.ExportParameters(includePrivateParameters: true)) { KeyId = Guid.NewGuid().ToString("N") };
-    }
+    internal static RsaSecurityKey GetSharedKey() => Name(SharedKey);
+
+    internal static RsaSecurityKey CreateKey() => Name(GenerateKey());
 
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     internal static async Task<ScriptedIdentityProvider> StartAsync(X509Certificate2? certificate = null)
@@ -76,6 +77,14 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
     // The code is the nonce, so that the provider needs no state.
+    private static RsaSecurityKey Name(RSAParameters key) => new(key) { KeyId = Guid.NewGuid().ToString("N") };
+
+    private static RSAParameters GenerateKey()
+    {
+        using var rsa = RSA.Create(2048);
+        return rsa.ExportParameters(includePrivateParameters: true);
+    }
+
     private static IResult Authorize(HttpRequest request, string nonce, string state) =>
         Results.Redirect($"{request.Query["redirect_uri"]}{QueryString.Create("code", nonce).Add("state", state)}");
 

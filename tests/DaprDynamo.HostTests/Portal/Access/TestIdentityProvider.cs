@@ -95,7 +95,8 @@ public sealed class TestIdentityProvider : IAsyncLifetime
         // Degraded mode needs no database. The handlers below then validate the client.
         server.EnableDegradedMode().AllowAuthorizationCodeFlow().RequireProofKeyForCodeExchange().RegisterScopes("profile", "groups")
             .SetAuthorizationEndpointUris("authorize").SetTokenEndpointUris("token")
-            .AddEphemeralSigningKey().AddEncryptionKey(new SymmetricSecurityKey(RandomNumberGenerator.GetBytes(32)))
+            .AddSigningKey(ScriptedIdentityProvider.GetSharedKey())
+            .AddEncryptionKey(new SymmetricSecurityKey(RandomNumberGenerator.GetBytes(32)))
             .UseAspNetCore().EnableAuthorizationEndpointPassthrough().DisableTransportSecurityRequirement();
         server.AddEventHandler<ValidateAuthorizationRequestContext>(handler => handler.UseInlineHandler(request => RejectUnless(
             request, request.ClientId == ClientId && request.Request.HasScope("groups"))));
