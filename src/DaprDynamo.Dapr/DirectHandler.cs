@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Net;
 using DaprDynamo.Contracts.Connections;
 using Grpc.Net.Client;
@@ -25,10 +24,7 @@ public static class DirectHandler
         ActivityHeadersPropagator = null,
     };
 
-    /// <summary>
-    /// Creates a handler for one request. It reports no metrics, because .NET 11 keeps the instruments of every handler for the life of
-    /// the process, and each scrape visits them all.
-    /// </summary>
+    /// <summary>Creates a handler for one request. It reports no metrics; see <see cref="ClosedMeters"/>.</summary>
     public static SocketsHttpHandler CreateShortLived()
     {
         var handler = Create();
@@ -42,19 +38,4 @@ public static class DirectHandler
         HttpHandler = new SocketsHttpHandler { ConnectCallback = HappyEyeballs.ConnectCallback, EnableMultipleHttp2Connections = true },
         DisposeHttpClient = true,
     };
-
-    /// <summary>Creates disposed meters, which publish no instruments.</summary>
-    private sealed class ClosedMeters : IMeterFactory
-    {
-        public Meter Create(MeterOptions options)
-        {
-            var meter = new Meter(options);
-            meter.Dispose();
-            return meter;
-        }
-
-        public void Dispose()
-        {
-        }
-    }
 }

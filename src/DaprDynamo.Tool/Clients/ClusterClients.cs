@@ -141,7 +141,8 @@ internal sealed class ClusterClients : IAsyncDisposable
         _http.Dispose();
     }
 
-    private static SocketsHttpHandler CreateConnections() => new() { ConnectCallback = HappyEyeballs.ConnectCallback };
+    private static SocketsHttpHandler CreateConnections() =>
+        new() { ConnectCallback = HappyEyeballs.ConnectCallback, MeterFactory = new ClosedMeters() };
 
     private static HttpClient CreateHttpClient(SocketsHttpHandler connections)
     {

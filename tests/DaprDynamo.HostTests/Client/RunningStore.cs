@@ -12,7 +12,7 @@ public sealed class RunningStore : IAsyncLifetime
     internal Uri Address => _node!.Address;
 
     internal DaprDynamoClient Client(HttpMessageHandler? handler = null) =>
-        new(handler is null ? new HttpClient() : new HttpClient(handler), LongTimeouts.Client with { BaseAddress = Address });
+        new(handler is null ? TestHttp.Create() : new HttpClient(handler), LongTimeouts.Client with { BaseAddress = Address });
 
     public async ValueTask InitializeAsync() =>
         _node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "" });

@@ -293,7 +293,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
         var code = $"{Recipe("Data protection")[0]}\n{Recipe("Sessions")[0]}\ntestResult = app;";
         await using var first = await StartCountingAppAsync(code);
         await using var second = await StartCountingAppAsync(code);
-        using var browser = new HttpClient { Timeout = TestTimeout.Max };
+        using var browser = TestHttp.Create();
 
         Assert.Equal("1", await browser.GetStringAsync(first.Urls.Single()));
         Assert.Equal("2", await browser.GetStringAsync(second.Urls.Single()));

@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.LocalCluster;
 public sealed class RemovedNodeTests : IDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly HttpClient _http = new() { Timeout = TestTimeout.Max };
+    private readonly HttpClient _http = TestHttp.Create();
 
     public void Dispose()
     {

@@ -74,7 +74,7 @@ public sealed class ClusterIdCheckTests(RunningStore store) : IClassFixture<Runn
 
     private static async Task<HttpResponseMessage> SendAsync(Uri address, string method, string clusterId)
     {
-        using var http = new HttpClient { Timeout = TestTimeout.Max };
+        using var http = TestHttp.Create();
         using var request = new HttpRequestMessage(new HttpMethod(method), address);
         request.Content = method == "POST" ? JsonContent.Create(new { value = 1 }) : null;
         request.Headers.Add(KeyApi.ClusterIdHeader, clusterId);

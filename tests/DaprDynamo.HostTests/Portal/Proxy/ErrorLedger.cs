@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Portal.Proxy;
 /// <summary>Sends requests and records the HTTP errors that come back, to compare them with the errors that a portal shows.</summary>
 internal sealed class ErrorLedger : IDisposable
 {
-    private readonly HttpClient _http = new() { Timeout = TestTimeout.Max };
+    private readonly HttpClient _http = TestHttp.Create();
     private readonly ConcurrentQueue<(Uri Server, int Status, DateTimeOffset At)> _errors = [];
 
     /// <summary>The errors received so far.</summary>

@@ -80,7 +80,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime
 
     private readonly SecretsFolder _secrets = new();
     private readonly TempFolder _portalFolder = new();
-    private readonly HttpClient _http = new() { Timeout = TestTimeout.Max };
+    private readonly HttpClient _http = TestHttp.Create();
     private readonly TempFolder _nodeFolder = new();
     private readonly int _nodePort = LoopbackPorts.FindFreeRange(1);
     private TestNode _node = null!;

@@ -75,7 +75,7 @@ public sealed class TestPortal : IAsyncDisposable
     /// <summary>Waits until the portal's readiness probe succeeds.</summary>
     public async Task WaitUntilReadyAsync()
     {
-        using var http = new HttpClient { Timeout = TestTimeout.Max };
+        using var http = TestHttp.Create();
         var last = "";
         await Poll.UntilAsync(
             async () =>

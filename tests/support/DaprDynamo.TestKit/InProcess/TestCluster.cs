@@ -21,7 +21,7 @@ public sealed class TestCluster : IAsyncDisposable
     public IReadOnlyDictionary<string, TestNode> Nodes => _nodes;
 
     /// <summary>An HTTP client without a base address, for requests to any node.</summary>
-    public HttpClient Http { get; } = new() { Timeout = TestTimeout.Max };
+    public HttpClient Http { get; } = TestHttp.Create();
 
     /// <summary>The node with this number.</summary>
     public TestNode this[int number] => _nodes[IdOf(number)];

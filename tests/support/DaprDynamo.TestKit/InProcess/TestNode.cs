@@ -16,7 +16,7 @@ public sealed class TestNode : IAsyncDisposable
     {
         _node = node;
         _output = output;
-        Http = new HttpClient { Timeout = TestTimeout.Max };
+        Http = TestHttp.Create();
     }
 
     /// <summary>The node's host, which may not have been started yet.</summary>
