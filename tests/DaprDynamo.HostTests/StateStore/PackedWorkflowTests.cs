@@ -1,12 +1,14 @@
 using System.Net;
 using System.Runtime.Versioning;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.DaprState.Workflows;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.TestKit.Backups;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
@@ -169,7 +171,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
     {
         var writeIds = new HashSet<string>();
         using var folder = new TempFolder();
-        await using var store = await TestStateStore.StartAsync(folder.Path, new InterceptingHandler(async (request, send) =>
+        var handler = new InterceptingHandler(async (request, send) =>
         {
             var response = await send();
             if (request.Method != HttpMethod.Get)
@@ -180,7 +182,10 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
             }
 
             return response;
-        }));
+        });
+
+        // Skip the wait for the limit of the last attempt, which after one slow attempt is the whole timeout.
+        await using var store = await TestStateStore.StartAsync(folder.Path, handler, new AbandonedWrites(new SkippingClock()));
         using var sidecar = store.Connect();
         await sidecar.InitForWorkflowsAsync(cluster.NodeAddress, "packed");
 
