@@ -202,7 +202,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
         if (response is AcceptorResponse { IsGranted: true })
         {
             await node.HandleAsync(
-                new MergeReplica(accept.Key, accept.Proposal.NewRecord, MergeCause.Write, await NowAsync(deadline)),
+                new MergeReplica(accept.Key, accept.Proposal.NewRecord, MergeCause.Write, await NowAsync(deadline)) { Ring = accept.Ring },
                 deadline,
                 CancellationToken.None);
         }

@@ -25,7 +25,7 @@ public class InjectedBugTests(ITestOutputHelper output)
         [InjectedBug.ForgetsPromisesOnRestart] = 86,
         [InjectedBug.AcceptsEveryProposal] = 221,
         [InjectedBug.CountsWithoutItsDisk] = 101,
-        [InjectedBug.ShowsUndecidedWrites] = 34,
+        [InjectedBug.ShowsUndecidedWrites] = 82,
         [InjectedBug.IgnoresUnconditionalDeletes] = 5,
         [InjectedBug.SkipsReadBeforeCondition] = 52,
         [InjectedBug.TrustsMajorityAfterTakeover] = 5,
