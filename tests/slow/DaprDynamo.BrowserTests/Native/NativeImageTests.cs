@@ -1,9 +1,10 @@
+using DaprDynamo.BrowserTests.Packaging;
 using DaprDynamo.Portal;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
-namespace DaprDynamo.BrowserTests.Packaging;
+namespace DaprDynamo.BrowserTests.Native;
 
 /// <summary>Tests the images of the native programs. It reuses the compiler's output from <c>.ci/native</c>, which takes minutes.</summary>
 [Trait("Tier", "Release")]
