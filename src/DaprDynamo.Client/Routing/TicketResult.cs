@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace DaprDynamo.Client.Routing;
 
-/// <summary>What the caller of a request must do, if the request's <see cref="QueueTicket"/> ends without a result.</summary>
+/// <summary>The next step for a request whose <see cref="QueueTicket"/> ends without a result.</summary>
 internal enum NextStep
 {
     /// <summary>The request has its turn, and is to be sent alone.</summary>

@@ -25,7 +25,7 @@ public static class ChangeRecording
             ? record with { Changes = [.. record.Changes.Select(change => change with { Steps = WithTimes(change.Steps, nowMs) })] }
             : record;
 
-    /// <summary>Advances the unfinished change. There is none if a release before 0.8.0 has begun it.</summary>
+    /// <summary>Advances the unfinished change. A change that a release before 0.8.0 began was never recorded.</summary>
     internal static MemberRecord WithChangeAt(this MemberRecord record, ChangeStage stage) =>
         record.Changes is [.., { HasEnded: false } open]
             ? record.WithLastChange(open with { Steps = open.Steps.Add(new(stage, AtMs: 0)) })

@@ -165,7 +165,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     }
 
     /// <summary>
-    /// Selects which failed delete to report to the client. One that may still take effect comes first, and those that were turned away
+    /// Selects which failed delete to report to the client. One that may still take effect comes first, and rejected ones
     /// come last, because a 503 tells the client that the failed deletes have changed nothing.
     /// </summary>
     /// <returns>The failure; null if there is none.</returns>
